@@ -1,11 +1,11 @@
-// Whether URLs name the same socket. Operators write one address in several ways, or use a name for it.
+// Checks whether URLs refer to the same socket. An address can be spelled in several ways, or be given as a host name.
 import { isIP } from "node:net";
 import { formatHostPort } from "./host-port.ts";
 import { canonicalHost } from "./ip.ts";
 import type { LookupHost } from "./resolve.ts";
 import { parseUrl, type TcpUrl } from "./url.ts";
 
-/** One text for all spellings of a URL, only for comparisons. An invalid URL equals only itself. */
+/** Returns the same text for all spellings of a URL. Use it only to compare. An invalid URL is returned unchanged. */
 function canonicalUrl(text: string): string {
   const url = parseUrl(text);
   if (url.kind === "invalid") return text;
@@ -16,19 +16,19 @@ function formatCanonical({ scheme, host, port }: TcpUrl): string {
   return `${scheme}://${formatHostPort(canonicalHost(host), port)}`;
 }
 
-/** In any spelling. Names are not resolved. */
+/** Reports whether `urls` contains `url` in any spelling. Host names are not resolved. */
 export function includesUrl(urls: readonly string[], url: string): boolean {
   return urls.map(canonicalUrl).includes(canonicalUrl(url));
 }
 
-/** In any spelling and order. Names are not resolved. */
+/** Reports whether the lists have the same URLs, in any spelling and order. Host names are not resolved. */
 export function isSameUrlList(some: readonly string[], others: readonly string[]): boolean {
   return some.map(canonicalUrl).sort().join() === others.map(canonicalUrl).sort().join();
 }
 
 /**
- * The first of `urls` that leads to none of the sockets of `among`. Every address of a name counts, because resolvers
- * change their order. Names are resolved only if the texts differ.
+ * Returns the first of `urls` that shares no socket address with any URL in `among`. All addresses of a host name are
+ * compared, because resolvers vary their order. Names are resolved only if the URLs differ as text.
  * @throws the error of a lookup
  */
 export async function findUnmatchedUrl(
@@ -43,7 +43,10 @@ export async function findUnmatchedUrl(
   return differing.find((_, at) => !wanted[at]!.some((socket) => sockets.has(socket)));
 }
 
-/** Whether every URL of each list has a match in the other (etcd: URLStringsEqual). @throws the error of a lookup */
+/**
+ * Whether every URL of each list has a match in the other (etcd: URLStringsEqual).
+ * @throws the error of a lookup
+ */
 export async function leadToSameSockets(
   [some, others]: readonly [readonly string[], readonly string[]],
   lookup: LookupHost,

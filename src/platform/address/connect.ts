@@ -3,8 +3,8 @@ import { errorMonitor } from "node:events";
 import { connect, type LookupFunction, type NetConnectOpts, type Socket } from "node:net";
 
 /**
- * Node's default, AI_ADDRCONFIG, drops a family that only the loopback interface has. A machine with only IPv6 would
- * then not reach a member on `localhost`, which listens on 127.0.0.1.
+ * Resolves names without Node's default AI_ADDRCONFIG, which omits an address family that only the loopback interface
+ * has. With that flag, an IPv6-only machine could not reach a member on `localhost`, which listens on 127.0.0.1.
  */
 const lookup: LookupFunction = (host, options, callback) =>
   process.getBuiltinModule("node:dns").lookup(host, { ...options, hints: 0 }, callback);

@@ -1,7 +1,7 @@
 // The syntax `host:port`, in which an IPv6 address has brackets.
 
 export interface HostPort {
-  /** Without brackets; empty if only a port was given. */
+  /** The host without IPv6 brackets. It is empty if only a port was given. */
   readonly host: string;
   readonly port: number;
 }

@@ -9,7 +9,7 @@ export function parseIp(text: string): Buffer | undefined {
   const family = isIP(text);
   if (family === 4) return Buffer.from(text.split(".").map(Number));
   if (family === 0 || text.includes("%")) return undefined;
-  // A URL has only hexadecimal groups, also where the text ends in an IPv4 address.
+  // The URL parser normalizes the address to hexadecimal groups, even if the text ends in a dotted IPv4 address.
   const [head = [], tail = []] = new URL(`http://[${text}]`).hostname
     .slice(1, -1)
     .split("::")
@@ -18,7 +18,7 @@ export function parseIp(text: string): Buffer | undefined {
   return Buffer.from(groups.map((group) => group.padStart(4, "0")).join(""), "hex");
 }
 
-/** `::ffff:10.0.0.1` is `10.0.0.1`. */
+/** Converts an IPv4-mapped IPv6 address such as `::ffff:10.0.0.1` to IPv4. Other addresses are returned unchanged. */
 export function unmapIp(address: Buffer): Buffer {
   return address.length === 16 && address.toString("hex", 0, 12) === mappedPrefix ? address.subarray(12) : address;
 }
@@ -26,18 +26,20 @@ export function unmapIp(address: Buffer): Buffer {
 export function formatIp(address: Buffer): string {
   const bytes = unmapIp(address);
   if (bytes.length === 4) return bytes.join(".");
-  // A URL abbreviates as RFC 5952 requires.
+  // The URL parser abbreviates the address as RFC 5952 requires.
   return unbracketHost(new URL(`http://[${bytes.toString("hex").match(/..../g)!.join(":")}]`).hostname);
 }
 
-/** One text for all spellings of an address or a name. A final dot stays, because it disables the search domains. */
+/**
+ * Normalizes the spelling of an address or host name. A trailing dot is kept, because it disables the search domains.
+ */
 export function canonicalHost(host: string): string {
   const [, bare = "", zone = ""] = /^([^%]*)(.*)$/s.exec(unbracketHost(host))!;
   const address = parseIp(bare);
   return (address === undefined ? bare.toLowerCase() : formatIp(address)) + zone;
 }
 
-/** Names other than `localhost` are not resolved. */
+/** Reports whether the host is a loopback address or `localhost`. Other names are not resolved. */
 export function isLoopback(host: string): boolean {
   const canonical = canonicalHost(host);
   return canonical === "localhost" || canonical === "::1" || (isIP(canonical) === 4 && canonical.startsWith("127."));

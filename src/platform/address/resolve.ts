@@ -4,16 +4,22 @@ import { canonicalHost, isLoopback, parseIp } from "./ip.ts";
 
 const dns = () => process.getBuiltinModule("node:dns/promises");
 
-/** The addresses of a host name; without any, it rejects or returns an empty list. */
+/** Resolves a host name to its addresses. If there are none, it may either reject or return an empty list. */
 export type LookupHost = (host: string) => Promise<readonly string[]>;
 
-/** All addresses of both families, in canonical form. @throws the resolver's error */
+/**
+ * All addresses of both families, in canonical form.
+ * @throws the resolver's error
+ */
 export async function lookupHost(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [canonicalHost(host)];
   return (await dns().lookup(host, { all: true })).map(({ address }) => canonicalHost(address));
 }
 
-/** For a socket that can have only one address. Like Go, it prefers IPv4. @throws the resolver's error */
+/**
+ * Resolves a host name to a single address. Like Go, it prefers IPv4.
+ * @throws the resolver's error
+ */
 export async function lookupOneAddress(host: string): Promise<string> {
   const addresses = await lookupHost(host);
   return addresses.find((address) => isIP(address) === 4) ?? addresses[0]!;
@@ -48,7 +54,7 @@ export function findHostsNames(hostsText: string, address: string): string[] {
   });
 }
 
-/** RFC 1035 section 3.5, and RFC 3596 section 2.5. */
+/** Returns the name for a reverse DNS lookup (RFC 1035 section 3.5 and RFC 3596 section 2.5). */
 export function formatPtrName(address: Buffer): string {
   if (address.length === 4) return `${[...address].reverse().join(".")}.in-addr.arpa`;
   return `${[...address.toString("hex")].reverse().join(".")}.ip6.arpa`;

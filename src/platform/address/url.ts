@@ -11,7 +11,9 @@ export interface TcpUrl {
   readonly host: string;
   /** 0 to 65535; 0 lets the system choose. */
   readonly port: number;
-  /** The host is as written, because member IDs are hashes of this text. Compare with `includesUrl`. */
+  /**
+   * The URL with its host spelled as given, because member IDs are hashes of this text. Compare it with `includesUrl`.
+   */
   readonly href: string;
 }
 

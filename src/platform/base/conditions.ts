@@ -1,19 +1,23 @@
-// What a member or proxy finds wrong with itself. Its status line, its metrics, proxies, doctor and the console show
-// these conditions. Scripts and alerts rely on the codes and parameter names: never change or reuse one.
+// A condition is a fault that a member or proxy detects in itself. Conditions appear in its status line and metrics,
+// and proxies, `etcdctl doctor` and the console read them. Scripts and alerts rely on the codes and parameter names, so
+// these must never be changed or reused.
 import type { DataCondition } from "./data-condition.ts";
 import { certificateExpiryCatalog, type Finding, type FindingCatalog, findingFactory } from "./finding.ts";
 import { humanBytes } from "./human-bytes.ts";
 
 export const conditionsPath = "/appliance/conditions";
 
-/** The response at `conditionsPath`. It needs no user and no quorum, so it has no keys, users or peer URLs. */
+/**
+ * The response at `conditionsPath`. It is served without authentication or a quorum, so it must not contain keys, users
+ * or peer URLs.
+ */
 export type ConditionReport = { readonly conditions: readonly Finding[] } & (
   | { readonly role: "proxy" }
   | { readonly role: "member"; readonly memberId: string; readonly members: readonly NamedMember[] }
 );
 
 interface NamedMember {
-  /** Hexadecimal. */
+  /** The member ID in hexadecimal. */
   readonly id: string;
   readonly name: string;
   readonly clientUrls: readonly string[];
@@ -134,12 +138,15 @@ export function listDataConditions(about: string, { state, detail, remedy, repai
   return [createCondition("data-repaired", about, { repairs: repairs.length, reason: repairs.at(-1)!.cause })];
 }
 
-/** Whether the member's data cannot be trusted. */
+/** Reports whether the finding means that the member's data cannot be trusted. */
 export function isDataProblem({ code, severity }: Finding): boolean {
   return severity === "problem" && code?.startsWith("data-") === true;
 }
 
-/** Proxies prefer the member with the lowest value. 1: it serves slowly. 2: it fails requests that others serve. */
+/**
+ * Rates a member for proxies, which prefer the lowest value. The result is 2 if the member fails requests that others
+ * can serve, 1 if it serves them slowly, and 0 otherwise.
+ */
 export function rateImpairment(conditions: readonly Finding[]): number {
   if (conditions.some((one) => one.code === "disk-full" || isDataProblem(one))) return 2;
   return conditions.some(({ code }) => code === "disk-slow") ? 1 : 0;

@@ -31,7 +31,7 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
   Int32Array,
 ];
 
-/** Words are read through a view of the bytes, which is cached: a log's records follow one another in one buffer. */
+/** The DataView of the last input is cached, because consecutive WAL records are usually in the same buffer. */
 let viewed: Uint8Array = new Uint8Array(0);
 let view = new DataView(viewed.buffer);
 
@@ -45,7 +45,7 @@ function toDataView(bytes: Uint8Array): DataView {
 
 type Update = (previous: number, bytes: Uint8Array) => number;
 
-/** Below this, a native call costs more than it saves. */
+/** For shorter inputs, the overhead of a native call exceeds the time that it saves. */
 const acceleratedBytesMin = 512;
 let accelerated: Update | undefined;
 

@@ -58,8 +58,8 @@ export const etcdErrors = {
   NotCapable: { code: code.failedPrecondition, message: "etcdserver: not capable" },
   Stopped: { code: code.unavailable, message: "etcdserver: server stopped" },
   /**
-   * Go's text for an expired `context`: there was no leader for as long as a request may take, and the request had no
-   * effect.
+   * There was no leader until the request timed out, so it had no effect. The message is Go's text for an expired
+   * context.
    */
   NotProposed: { code: code.deadlineExceeded, message: "context deadline exceeded" },
   Timeout: { code: code.unavailable, message: "etcdserver: request timed out" },
@@ -146,13 +146,13 @@ interface EtcdErrorOptions extends ErrorOptions {
   readonly createdRevision?: number | undefined;
 }
 
-/** An error reported to the client, with its `message` and `code`; but see `codesBefore36`. */
+/** An error that is sent to the client with its `message` and `code`. Older etcd versions use `codesBefore36`. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly kind: EtcdErrorKind;
   /** The gRPC status code. */
   readonly code: number;
-  /** Set if the request fails although it has written: the audit log must still name its user. */
+  /** Set if the request failed after it had created a revision, so that the audit log can still name its user. */
   readonly createdRevision: number | undefined;
 
   constructor(kind: EtcdErrorKind, options?: EtcdErrorOptions) {
@@ -163,7 +163,7 @@ export class EtcdError extends Error {
   }
 }
 
-/** Use: `throw etcdError("LeaseNotFound")`. A cause is kept for the log and never sent. */
+/** Creates an error for the client. A `cause` in the options is kept for the log and is never sent. */
 export function etcdError(kind: EtcdErrorKind, options?: EtcdErrorOptions): EtcdError {
   return new EtcdError(kind, options);
 }

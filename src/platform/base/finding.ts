@@ -1,12 +1,15 @@
 // Results of checking a running cluster (`etcdctl doctor`) or settings before a start (`etcd --check-config`).
 import { shellQuote } from "./shell-quote.ts";
 
-/** fine: checked. note: worth knowing, or could not be checked. warning: will be a problem. problem: already is one. */
+/**
+ * "fine" means that the check passed. "note" is informational, or means that the check could not run. "warning" is
+ * something that will become a problem, and "problem" is something that is already wrong.
+ */
 export type Severity = "fine" | "note" | "warning" | "problem";
 
 export interface Finding {
   readonly severity: Severity;
-  /** An endpoint, a setting as `--name`, or a word such as "cluster" or "backups". */
+  /** The subject of the finding: an endpoint, a setting as `--name`, or a word such as "cluster" or "backups". */
   readonly about: string;
   /** The name of the member at the endpoint in `about`, if it is known. */
   readonly member?: string;
@@ -15,7 +18,7 @@ export interface Finding {
   readonly remedy?: string;
   /** Identifies the kind of finding. Unlike the wording, codes and the names of their parameters are stable. */
   readonly code?: string;
-  /** The values in `text` and `remedy`. Present if `code` is. */
+  /** The values that were inserted into `text` and `remedy`. They are present whenever `code` is. */
   readonly params?: FindingParams;
 }
 
@@ -25,7 +28,7 @@ type FindingMessage =
   | { readonly severity: "fine"; readonly text: string }
   | { readonly severity: Exclude<Severity, "fine">; readonly text: string; readonly remedy: string };
 
-/** The severity and English text of a producer's findings, by code. */
+/** Maps each finding code to a function that returns the finding's severity and English text. */
 export type FindingCatalog = Readonly<Record<string, (params: never) => FindingMessage>>;
 
 /** The parameters of each code in a catalog. */
@@ -57,7 +60,7 @@ export function sortBySeverity<T extends Finding>(findings: readonly T[]): T[] {
   return findings.toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
 }
 
-/** One line, and a second one if there is something to do; no newline at the end. */
+/** Formats a finding as one line, followed by a second line if it has a remedy. There is no trailing newline. */
 export function formatFinding({ severity, about, member, text, remedy }: Finding): string {
   const line = `${severity.padEnd(7)}  ${member === undefined ? "" : `${member} at `}${about}: ${text}`;
   return remedy === undefined ? line : `${line}\n         -> ${remedy}`;
@@ -73,7 +76,7 @@ type Expiry = {
   readonly daysLeft: number;
   /** Absent if `about` identifies the certificate. */
   readonly file?: string;
-  /** For a file that a member reports: the flag that names it, and the member. */
+  /** If a member reports the certificate, `setting` is the flag that names its file, and `holder` is that member. */
   readonly setting?: string;
   readonly holder?: string;
 };
@@ -89,7 +92,7 @@ function adviseRenewal({ setting, holder }: Expiry): string {
   return `renew it: run etcdctl certs ${command} on its machine, or replace the file if the CA is elsewhere`;
 }
 
-/** Part of the catalogs of both producers. */
+/** The findings about certificate expiry, which several catalogs share. */
 export const certificateExpiryCatalog = {
   "certificate-valid": (expiry: Expiry) => ({
     severity: "fine",

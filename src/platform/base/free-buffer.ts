@@ -1,13 +1,13 @@
 /**
- * Frees the memory of a large, unused buffer at once. Otherwise it is freed by the next garbage collection, and V8
- * scans its whole heap for every 64 MB of new buffers: code that reads much more than that would spend half of its time
- * on it. Buffers that share their memory are left alone.
+ * Frees the memory of a large buffer that is no longer used, without waiting for garbage collection. V8 scans its whole
+ * heap for every 64 MB of new buffers, so code that reads much more than that would spend half of its time in the
+ * collector. A buffer that covers only a part of its ArrayBuffer is not freed.
  */
 export function freeBuffer({ buffer, byteLength }: Buffer): void {
   if (byteLength > 0 && byteLength === buffer.byteLength) freeMemory(buffer);
 }
 
-/** Like `freeBuffer`, for memory with any number of views, all of them unused. */
+/** Frees a whole ArrayBuffer immediately. None of its views may be used afterwards. */
 export function freeMemory(buffer: ArrayBufferLike): void {
   // Node.js 20 does not have this method.
   if (buffer instanceof ArrayBuffer && "transfer" in buffer) buffer.transfer(0);

@@ -14,7 +14,7 @@ const nsPerMs = 1_000_000n;
 const minuteMs = 60_000;
 const hourMs = 3_600_000;
 
-/** Maximum length of the text, so that a megabyte of digits costs nothing. */
+/** Longer texts are rejected, so that a huge number of digits cannot make parsing slow. */
 const durationCharsMax = 100;
 
 /** Go keeps durations in 64-bit nanoseconds, so about 292 years is the longest. */

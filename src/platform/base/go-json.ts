@@ -20,17 +20,16 @@ function escaped(character: string): string {
   }
 }
 
-/** A string in double quotes; characters with a meaning in HTML are escaped too. */
+/** Encodes a JSON string. Like Go, it also escapes the characters that are special in HTML. */
 export function goJsonString(text: string): string {
   return `"${text.replace(special, escaped)}"`;
 }
 
-/** Bytes as base64 in double quotes. */
+/** Encodes bytes as a JSON string in base64. */
 export function goBase64(bytes: Buffer): string {
   return `"${bytes.toString("base64")}"`;
 }
 
-/** A list of strings. */
 export function goJsonStrings(texts: readonly string[]): string {
   return `[${texts.map(goJsonString).join(",")}]`;
 }

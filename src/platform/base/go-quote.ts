@@ -85,8 +85,8 @@ function escapedBytes([, letter, byteHex, octal, short, long]: RegExpExecArray):
 }
 
 /**
- * Parses the output of Go's %q, or a text in backquotes, from `at` on.
- * @returns the bytes and the end of the quote; undefined if there is none
+ * Parses a Go string literal, in double quotes or backquotes, that starts at offset `at`.
+ * @returns its bytes and the offset after the closing quote, or undefined if there is no valid literal
  */
 export function scanGoQuoted(text: string, at: number): { bytes: Buffer; end: number } | undefined {
   if (text[at] === "`") {

@@ -20,7 +20,7 @@ export const StatusCode = {
 } as const;
 export type StatusCode = (typeof StatusCode)[keyof typeof StatusCode];
 
-/** Go's names for them, by number; etcd uses them in metrics and logs. */
+/** Go's names for the status codes, indexed by code. etcd uses them in metrics and logs. */
 export const statusNames = [
   "OK",
   "Canceled",

@@ -1,6 +1,9 @@
 import type { Reservation } from "./memory-account.ts";
 
-/** A part of a reservation whose size is easier to measure again than to follow. */
+/**
+ * Tracks one part of a reservation by its total size. The owner reports the current size, and the difference is
+ * charged. This suits memory that is easier to measure again than to account for at every change.
+ */
 export class Holding {
   readonly #memory: Reservation;
   #bytes = 0;

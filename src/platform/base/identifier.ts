@@ -3,7 +3,7 @@ export function formatHexId(id: bigint): string {
   return id.toString(16);
 }
 
-/** undefined if the text is not a 64-bit identifier in hex. */
+/** Returns undefined if the text is not a 64-bit identifier in hexadecimal. */
 export function parseHexId(text: string | undefined): bigint | undefined {
   return text !== undefined && /^[0-9a-fA-F]{1,16}$/.test(text) ? BigInt(`0x${text}`) : undefined;
 }

@@ -1,22 +1,21 @@
-// Hashes of keys that clients choose. Each process has its own factors, so nobody can find keys that collide
-// ("multilinear" hashing: two different keys of up to 1,024 characters collide as rarely as random ones, whatever they
-// are).
+// Multilinear hashing of keys that clients choose. Each process picks random factors, so a client cannot prepare keys
+// that collide. Any two different keys of up to 1,024 characters are as unlikely to collide as two random keys.
 
 const factorsBits = 10;
 const factors = Int32Array.from({ length: 2 ** factorsBits }, () => Math.random() * 2 ** 32);
 const lastFactor = factors.length - 1;
 
 /**
- * Applied every 1,024 characters, where the factors repeat. Otherwise swapping two such blocks would not change the
- * hash.
+ * The factors repeat every 1,024 characters. The sum is scrambled after each such block, because swapping two blocks
+ * would otherwise not change the hash.
  */
 function scramble(sum: number): number {
   return Math.imul(sum ^ (sum >>> 15), factors[0]! | 1);
 }
 
 /**
- * Maps use the low bits. Sums of numbered keys are evenly spaced, so with some factors many low-bit values would never
- * occur.
+ * Mixes all bits of the sum into the low bits, which maps use. The sums of sequentially numbered keys are evenly
+ * spaced, so with some factors many values of the low bits would otherwise never occur.
  */
 function mixed(sum: number): number {
   const once = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);

@@ -4,7 +4,7 @@ export interface LogRotation {
   readonly maxsize: number;
   /** Days after which old files are removed; 0 keeps them. */
   readonly maxage: number;
-  /** Old files kept; 0 keeps all. */
+  /** The number of old files to keep. 0 keeps all of them. */
   readonly maxbackups: number;
   /** Names old files by local time instead of UTC. */
   readonly localtime: boolean;

@@ -1,12 +1,13 @@
-// The dynamic linker loads only files. One in memory needs no file system that is writable and allows execution.
+// The dynamic linker can load libraries only from files. An in-memory file (memfd) makes that possible without a file
+// system that is both writable and executable.
 import { writeFileSync } from "node:fs";
 
 /** Linux's MFD_CLOEXEC. */
 const closeOnExec = 1;
 
 /**
- * Returns the path of a new file. Its descriptor stays open: the linker would take another library with the same path
- * for this one.
+ * Creates an in-memory file and returns its path. The descriptor is never closed: if its number were reused for another
+ * library, the linker would see the same path and return this library instead.
  * @throws {Error} if the system call is denied, or Node has no node:ffi
  */
 export function createMemoryFile(name: string, bytes: Buffer): string {

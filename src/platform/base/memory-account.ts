@@ -1,8 +1,12 @@
-// What one connection and each of its calls hold of the `MemoryBudget`, which decides who waits and who is dropped.
+// These classes count the memory that each connection and each of its calls hold. The `MemoryBudget` uses the counts to
+// decide which calls have to wait and which are dropped.
 import { etcdError } from "./errors.ts";
 import type { Clock, MonotonicMs } from "./ports.ts";
 
-/** "connections" are their own state and socket buffers; "http" is any request that is not part of the v3 API. */
+/**
+ * The kinds of memory use that the metrics distinguish. "connections" covers per-connection state and socket buffers,
+ * and "http" covers all requests outside the v3 API.
+ */
 export const memoryKinds = [
   "connections",
   "reads",
@@ -17,7 +21,7 @@ export type MemoryKind = (typeof memoryKinds)[number];
 
 /** A call or a connection. */
 export interface MemoryHolder {
-  /** Ends it, so that its memory is released. */
+  /** Aborts the call or closes the connection, so that its memory is released. */
   drop(): void;
 }
 
@@ -25,7 +29,7 @@ export interface MemoryClient extends MemoryHolder {
   readonly address: string;
 }
 
-/** The budget as its accounts use it. `MemoryBudget` describes the methods. */
+/** The part of the budget that accounts and reservations use. `MemoryBudget` documents the methods. */
 export interface SharedBudget {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly isShort: boolean;
@@ -38,13 +42,18 @@ export interface SharedBudget {
 
 const closed = etcdError("Canceled");
 
-/** The memory of one call. After `close` it cannot grow, and holds nothing unless it is retained. */
+/**
+ * Counts the memory of one call. A closed reservation refuses to grow, and its bytes are released as soon as every
+ * `retain` has been matched by a `release`.
+ */
 export class Reservation {
   readonly account: MemoryAccount;
-  /** Since when the call has been waiting for its client to read or to send; undefined if it is not. */
+  /**
+   * The time since which the call has been waiting for its client to read or send, or undefined if it is not waiting.
+   */
   stalledSinceMs: MonotonicMs | undefined = undefined;
   isDropped = false;
-  /** Neighbours in the account's list. A set would cost more than the rest of the accounting. */
+  /** These link the account's reservations into a list. A Set would cost more than all the rest of the accounting. */
   previous: Reservation | undefined = undefined;
   next: Reservation | undefined = undefined;
   readonly #holder: MemoryHolder;
@@ -52,7 +61,7 @@ export class Reservation {
   #bytes = 0;
   #isEssential = false;
   #isClosed = false;
-  /** The owner, and each `retain`. */
+  /** A reference count: one for the owner, plus one for each `retain`. */
   #users = 1;
   #closeListeners: Set<() => void> | undefined;
 
@@ -66,7 +75,9 @@ export class Reservation {
     return this.#bytes;
   }
 
-  /** Small reservations of such a call are never refused, and it is the last of its connection to be dropped. */
+  /**
+   * An essential call is never refused memory while it stays small, and is dropped last among its connection's calls.
+   */
   get isEssential(): boolean {
     return this.#isEssential;
   }
@@ -77,7 +88,7 @@ export class Reservation {
     this.account.wasLastEssential = this.#isEssential = isEssential;
   }
 
-  /** The budget is more than half used: a producer should queue as little as it can. */
+  /** True if more than half of the budget is used. Producers of responses should then queue as little as possible. */
   get isShort(): boolean {
     return this.account.budget.isShort;
   }
@@ -90,7 +101,7 @@ export class Reservation {
     budget.count(this.#kindIndex, this.#bytes);
   }
 
-  /** Reserves bytes that are about to be allocated. False if there is no room now. */
+  /** Reserves bytes that are about to be allocated. Returns false if there is no room now. */
   tryGrow(bytes: number): boolean {
     if (this.#isClosed || !this.account.budget.admits(this, bytes)) return false;
     this.charge(bytes);
@@ -106,7 +117,7 @@ export class Reservation {
     return this.tryGrow(bytes) ? Promise.resolve() : this.account.budget.wait(this, bytes);
   }
 
-  /** Counts bytes that cannot be refused, as they have arrived already. The budget may drop calls in return. */
+  /** Counts bytes that are already in memory and so cannot be refused. If they exceed the budget, calls are dropped. */
   charge(bytes: number): void {
     if (this.#users === 0) return;
     this.#bytes += bytes;
@@ -115,7 +126,8 @@ export class Reservation {
   }
 
   /**
-   * Whether `charge` would stay within the budget. For work that is done and cannot wait, such as a write's response.
+   * Reports whether the budget tolerates a `charge` of this size. This is for the results of finished work, such as the
+   * response to a write, which cannot wait for memory.
    */
   canCharge(bytes: number): boolean {
     return this.account.budget.tolerates(this, bytes);
@@ -125,12 +137,15 @@ export class Reservation {
     this.charge(-bytes);
   }
 
-  /** Call this with true whenever the client has made progress but owes more, and with false when it owes nothing. */
+  /**
+   * Restarts or clears the stall time. Pass true whenever the client has made progress but has more to read or send,
+   * and false when the call no longer waits for the client.
+   */
   awaitClient(isAwaited: boolean): void {
     this.stalledSinceMs = isAwaited ? this.account.budget.clock.monotonicMs() : undefined;
   }
 
-  /** Keeps the bytes until `release`, for work that goes on after its client has left. */
+  /** Keeps the bytes counted until `release` is called. This is for work that continues after its client has left. */
   retain(): void {
     if (this.#users > 0) this.#users++;
   }
@@ -169,9 +184,9 @@ export class Reservation {
 export class MemoryAccount {
   readonly budget: SharedBudget;
   readonly idleBytes: number;
-  /** What the connection holds itself. Dropping it closes the connection. */
+  /** The memory of the connection itself, without its calls. Dropping this reservation closes the connection. */
   readonly connection: Reservation;
-  /** Changed only by its reservations. */
+  /** Only the account's reservations change these three fields. */
   bytes = 0;
   essentialCalls = 0;
   wasLastEssential = false;
@@ -189,12 +204,15 @@ export class MemoryAccount {
     return this.#client.address;
   }
 
-  /** Its next request is probably essential too. A gRPC proxy begins a call for each renewal, and a client a stream. */
+  /**
+   * Predicts whether the connection's next request is essential. Both open calls and the latest call count, because a
+   * client renews leases on one stream, while a gRPC proxy starts a new call for each renewal.
+   */
   get isEssential(): boolean {
     return this.essentialCalls > 0 || this.wasLastEssential;
   }
 
-  /** Begins a call. Its owner must `close` the reservation. */
+  /** Creates the reservation for a new call. The caller must `close` it. */
   reserve(holder: MemoryHolder, kind: MemoryKind): Reservation {
     const reservation = new Reservation(this, holder, kind);
     reservation.previous = this.#newest;
@@ -203,7 +221,7 @@ export class MemoryAccount {
     return reservation;
   }
 
-  /** The connection is closed. Calls that still run keep their bytes. */
+  /** Called when the connection has closed. The bytes of calls that are still running remain counted. */
   close(): void {
     this.connection.close();
     this.budget.forget(this);
@@ -218,8 +236,8 @@ export class MemoryAccount {
   }
 
   /**
-   * The reservations in the order in which they are dropped: the largest first, the newest among equals, and essential
-   * ones last. The connection itself takes its place by the size of its socket's backlog.
+   * Lists the reservations in the order in which they are dropped: the largest first, the newest among equals, and
+   * essential ones last. The connection itself is ranked by the size of its socket's backlog.
    */
   listForDropping(): Reservation[] {
     const reservations: Reservation[] = [];

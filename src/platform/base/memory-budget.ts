@@ -28,15 +28,18 @@ export const memoryWaitMs = 5_000;
 /** A call whose client has neither read nor sent for this long is dropped if others wait for its memory. */
 export const stalledClientMs = 1_000;
 const checkMs = 250;
-/** Enough for a watch, a lease and a few small calls, however many connections there are. */
+/** The minimum share of each account. It fits a watch, a lease and a few small calls. */
 const shareBytesMin = 2 * smallCallBytes;
-/** Essential calls that together hold this share of the full budget are not dropped. */
+/** Essential calls are protected from being dropped up to a total of this fraction of the full budget. */
 const essentialShare = 1 / 16;
 
-/** Shared, as thousands of calls may fail in one tick, and a stack trace for each would block the event loop. */
+/**
+ * The error is shared because thousands of calls may fail in one tick, and capturing a stack trace for each would block
+ * the event loop.
+ */
 const tooManyRequests = etcdError("RequestTooManyRequests");
 
-/** What the budget did to a client. */
+/** The ways in which the budget sheds load, as they appear in the log and the metrics. */
 export const shedActions = ["rejected call", "dropped call", "rejected connection", "dropped connection"] as const;
 type ShedAction = (typeof shedActions)[number];
 
@@ -53,13 +56,17 @@ interface Waiter extends PromiseWithResolvers<void> {
   unsubscribe(): void;
 }
 
+/**
+ * Counts the memory that all clients hold, and applies the policy at the top of this file. It allocates nothing itself.
+ * Calls are dropped only from scheduled callbacks, never while a caller is changing a reservation.
+ */
 export class MemoryBudget implements SharedBudget {
   readonly clock: BudgetOptions["clock"];
   /** The configured size. `bytesMax` is lower while the process is near its memory limit. */
   readonly fullBytes: number;
   readonly #onShed: BudgetOptions["onShed"];
   readonly #accounts = new Set<MemoryAccount>();
-  /** In order of arrival. An account without waiters has no entry. */
+  /** Each account's waiters, in order of arrival. An account without waiters has no entry. */
   readonly #waiters = new Map<MemoryAccount, Set<Waiter>>();
   readonly #bytesByKind = new Float64Array(memoryKinds.length);
   #bytesMax: number;
@@ -88,7 +95,7 @@ export class MemoryBudget implements SharedBudget {
     return count;
   }
 
-  /** Producers should queue as little as they can. */
+  /** True if more than half of the budget is used. Producers of responses should then queue as little as possible. */
   get isShort(): boolean {
     return this.#bytes > this.#bytesMax / 2;
   }
@@ -123,7 +130,7 @@ export class MemoryBudget implements SharedBudget {
     return account;
   }
 
-  // For accounts and reservations.
+  // The following methods are meant only for accounts and reservations.
 
   forget(account: MemoryAccount): void {
     if (this.#accounts.delete(account)) this.#connectionBytes -= account.idleBytes;
@@ -136,7 +143,10 @@ export class MemoryBudget implements SharedBudget {
     if (bytes > 0 ? this.#bytes > this.#bytesMax : this.#waiters.size > 0) this.#settleSoon();
   }
 
-  /** Whether the reservation may grow now. A large one does not overtake those that wait. */
+  /**
+   * Reports whether the reservation may grow now. A large reservation may not overtake waiting ones, unless its account
+   * stays within its share.
+   */
   admits(reservation: Reservation, bytes: number): boolean {
     const total = this.#bytes + bytes;
     if (total <= this.#largeBytesMax && this.#waiters.size === 0) return true;
@@ -150,10 +160,14 @@ export class MemoryBudget implements SharedBudget {
     return this.#bytes + bytes <= this.#bytesMax || this.#isWithinShare(account, bytes);
   }
 
-  /** Charges the bytes when there is room. @throws {EtcdError} RequestTooManyRequests */
+  /**
+   * Charges the bytes when there is room.
+   * @throws {EtcdError} RequestTooManyRequests
+   */
   wait(reservation: Reservation, bytes: number): Promise<void> {
     const { account } = reservation;
-    // A waiting call takes memory too. Each account may have one, which gets stalled calls dropped.
+    // A waiting call takes memory too, so a nearly full budget allows only one per account. That one is needed because
+    // stalled calls are only dropped while some call waits.
     const isFull = this.#bytes > this.#smallBytesMax && this.#waiters.has(account);
     if (isFull || reservation.bytes + bytes > this.#largeBytesMax) {
       this.#onShed?.("rejected call", account);
@@ -185,7 +199,10 @@ export class MemoryBudget implements SharedBudget {
     return Math.max(shareBytesMin, (this.#bytesMax - this.#largeBytesMax) / this.#accounts.size);
   }
 
-  /** Never at once: whoever changes the count may be in the middle of serving the calls that would be dropped. */
+  /**
+   * Schedules dropping calls that exceed the budget and granting memory to waiters. This is deferred because the code
+   * that changed the count may be in the middle of serving a call that would be dropped.
+   */
   #settleSoon(): void {
     if (this.#isSettleDue) return;
     this.#isSettleDue = true;
@@ -196,7 +213,10 @@ export class MemoryBudget implements SharedBudget {
     });
   }
 
-  /** Serves the smallest account first. It stops at a waiter that does not fit, which smaller ones would starve. */
+  /**
+   * Grants memory to waiters, starting with the smallest account. It stops at the first waiter that does not fit,
+   * because smaller requests would otherwise starve that waiter.
+   */
   #grant(): void {
     for (let waiter = this.#nextWaiter(); waiter !== undefined; waiter = this.#nextWaiter()) {
       if (this.#bytes + waiter.bytes > this.#largeBytesMax) return;
@@ -270,7 +290,7 @@ export class MemoryBudget implements SharedBudget {
 
 const stoppedClock: BudgetOptions["clock"] = { monotonicMs: () => 0, after: () => ({ cancel() {} }), soon() {} };
 
-/** For a program that does not serve clients of the cluster. Nothing waits or is dropped. */
+/** Creates a budget in which nothing waits or is dropped, for programs that do not serve the cluster's clients. */
 export function unlimitedBudget(): MemoryBudget {
   return new MemoryBudget({ bytesMax: Number.MAX_SAFE_INTEGER, clock: stoppedClock });
 }

@@ -3,17 +3,17 @@ import type { MemoryAccount, Reservation } from "./memory-account.ts";
 
 interface SheddingOptions {
   readonly wantedBytes: number;
-  /** What each account may keep. */
+  /** The bytes that each account may keep. */
   readonly shareBytes: number;
-  /** What the essential calls of all accounts may keep besides. */
+  /** The additional bytes that the essential calls of all accounts may keep together. */
   readonly essentialBytes: number;
   isEligible(reservation: Reservation): boolean;
 }
 
 /**
- * Yields reservations that hold `wantedBytes` together, beginning with the largest of the largest account. The caller
- * drops each before it takes the next. A dropped one may keep its memory for a while, such as a write in the log: it
- * counts as dropped meanwhile.
+ * Yields reservations that together hold `wantedBytes`, starting with the largest reservation of the largest account.
+ * The caller must drop each one before it takes the next. A reservation that was dropped earlier may still hold memory,
+ * for example for a write in the raft log. Such bytes are counted as already freed.
  */
 export function* chooseDropped(
   accounts: Iterable<MemoryAccount>,
@@ -42,7 +42,10 @@ export function* chooseDropped(
   }
 }
 
-/** Lists what may be dropped. The reserve goes first to the accounts that need least of it. */
+/**
+ * Lists each account's droppable reservations. Essential calls are left out as long as they fit into `reserveBytes`,
+ * starting with the accounts that need the least.
+ */
 function spareEssential(
   accounts: readonly MemoryAccount[],
   reserveBytes: number,

@@ -1,5 +1,6 @@
-// Variables that change what Node does. They are meant for other programs on the machine, so ours start without them.
-// They are kept under another name for the commands that etcdctl runs. packaging/npm/launcher has the same list.
+// These environment variables change Node's behaviour. They are meant for other programs on the machine, so the
+// appliance starts without them. Their values are saved under prefixed names, to be restored for the commands that
+// etcdctl runs. packaging/npm/launcher has the same list.
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -23,7 +24,7 @@ export const nodeVariables: readonly string[] = [
 
 export const savedVariablePrefix = "APPLIANCE_SAVED_";
 
-/** The environment as it was before the program's start put Node's variables aside. */
+/** Returns the environment as it was before Node's variables were renamed at startup. */
 export function restoreNodeVariables(env: Variables): Variables {
   const restored = { ...env };
   for (const name of nodeVariables) {

@@ -11,8 +11,8 @@ declare const WebAssembly: {
 };
 
 /**
- * Blocks aligned to memory pages, which a disk can take without a copy: see mode "bulk" of `Disk.open`. In JavaScript
- * only WebAssembly's memory is known to be aligned. If it is unavailable, any memory will do.
+ * Allocates page-aligned blocks for direct I/O (see mode "bulk" of `Disk.open`). In JavaScript, only WebAssembly memory
+ * is known to be aligned. If it cannot be allocated, the blocks use ordinary memory.
  * @param blockBytes a multiple of 64 KiB
  */
 export function pageAlignedBlocks(count: number, blockBytes: number): Buffer[] {

@@ -18,7 +18,7 @@ export interface Clock {
   after(delayMs: number, run: () => void): Timer;
   /** Calls `run` after the IO events of this event loop iteration are handled, to batch the work of one iteration. */
   soon(run: () => void): void;
-  /** Resolves after pending IO has been handled: to cut synchronous work into slices. */
+  /** Resolves after pending I/O has been handled. Long synchronous work awaits it between slices. */
   yield(): Promise<void>;
   /**
    * Whether a slice must end although it has time left. Only a simulated clock has this method: work takes no virtual
@@ -102,7 +102,7 @@ export interface Disk {
 
 export type ReadOnlyFile = Pick<DiskFile, "read" | "size" | "close">;
 
-/** What verifying files needs of a `Disk`. */
+/** The part of `Disk` that is needed to verify files. */
 export interface ReadOnlyDisk extends Pick<Disk, "readFile" | "readDirectory"> {
   open(path: string, mode: "existing"): Promise<ReadOnlyFile>;
 }

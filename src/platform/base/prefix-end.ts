@@ -1,6 +1,6 @@
 /**
- * The end of the range of all keys with `prefix`: the next key without it. There is none if the prefix is empty or only
- * 0xff bytes: then it is the one zero byte that means "to the last key".
+ * Returns the exclusive end of the range of all keys that start with `prefix`. If the prefix is empty or consists of
+ * 0xff bytes, there is no such key, and the result is a single zero byte, which means "up to the last key".
  */
 export function prefixEnd(prefix: Buffer): Buffer {
   let length = prefix.length;

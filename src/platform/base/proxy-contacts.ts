@@ -7,7 +7,9 @@ import type { Clock } from "./ports.ts";
 
 export const proxyField = "etcd-proxy";
 
-/** On the peer port, so that clients cannot list the hosts. The response is a JSON array of `ProxyContact`. */
+/**
+ * This path is served on the peer port, so that clients cannot list the proxies. It returns `ProxyContact[]` as JSON.
+ */
 export const proxyContactsPath = "/appliance/proxies";
 
 /** With the lengths in `fieldPattern`, this limits the table to about 2 MiB. The oldest contact is dropped. */
@@ -21,7 +23,7 @@ interface ProxyDescription {
 }
 
 export interface ProxyContact extends ProxyDescription {
-  /** With its port. */
+  /** The proxy's address, including its port. */
   readonly remoteAddress: string;
   readonly agoMs: number;
 }
@@ -32,7 +34,7 @@ export function formatProxyField({ name, version, certificateEndMs }: ProxyDescr
 
 export class ProxyContacts {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** By name, in the order of the last contact. */
+  /** The contacts by proxy name, with the least recent first. */
   readonly #contacts = new Map<string, ProxyDescription & { readonly remoteAddress: string; readonly atMs: number }>();
 
   constructor(clock: Pick<Clock, "monotonicMs">) {

@@ -1,6 +1,6 @@
 /** A FIFO queue. `Array.shift` takes linear time for long arrays, so emptying one can block the event loop. */
 export class Queue<Item> {
-  /** The oldest items, last first. */
+  /** The oldest items in reverse order, so that `pop` returns the head of the queue. */
   #front: Item[] = [];
   #back: Item[];
 

@@ -3,8 +3,8 @@
 const mask = "***";
 
 /**
- * The user and password of a URL: up to the "@" before its first slash, or up to the last one if the password has
- * characters that should have been escaped. `http://host:2379/a@b` has neither.
+ * Matches the user and password of a URL. They end at the "@" before the path, or at the last "@" if the password
+ * contains characters that should have been escaped. `http://host:2379/a@b` does not match.
  */
 const credentialsInUrl = /:\/\/(?:[^\s"/?#]*|[^\s"/?#:]*:(?!\d+(?:[/?#,]|$))(?:(?!:\/\/)[^\s"])*)@/g;
 
@@ -27,7 +27,7 @@ function mayBeSecret(flag: string): boolean {
   return secretFlag.test(flag);
 }
 
-/** @param flag its name without dashes */
+/** @param flag the name of the flag, without leading dashes */
 export function redactFlagValue(flag: string, value: string): string {
   if (!mayBeSecret(flag)) return redactCredentials(value);
   return flag.endsWith("user") ? redactUser(value) : value && mask;

@@ -2,16 +2,18 @@ import { etcdError } from "./errors.ts";
 
 /** The caller that waits for the result of a job. */
 export interface Cancellable {
-  /** `listener` runs once if the result is no longer wanted; at once if that is already so. */
+  /** Calls `listener` once when the caller cancels, or immediately if it has already cancelled. */
   onCancel(listener: () => void): void;
 }
 
-/** A caller that never cancels. */
 const neverCancelled: Cancellable = { onCancel() {} };
 
 type Waiter = PromiseWithResolvers<void>;
 
-/** Shared, as thousands of callers may cancel in one tick, and a stack trace for each would block the event loop. */
+/**
+ * The error is shared because thousands of callers may cancel in one tick, and capturing a stack trace for each would
+ * block the event loop.
+ */
 const cancelled = etcdError("Canceled");
 
 /**
@@ -28,7 +30,7 @@ export class Semaphore {
   readonly #waiting = new Set<Waiter>();
   #newest: Waiter | undefined;
   #running = 0;
-  /** A caller has cancelled since the newest job last went first. */
+  /** True if a caller has cancelled since the last time that the newest job was served out of order. */
   #isOverloaded = false;
   #wasNewestLast = false;
 

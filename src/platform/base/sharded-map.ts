@@ -29,7 +29,7 @@ type Shard<Key, Value> = Map<number, Entry<Key, Value>>;
  */
 export class ShardedMap<Key, Value> {
   #shards: (Shard<Key, Value> | undefined)[] = [undefined];
-  /** Marks shards that may be shared with a copy of this map and must not be modified. undefined: none. */
+  /** Marks the shards that may be shared with a copy and so must not be modified. If undefined, no shard is shared. */
   #shared: boolean[] | undefined;
   readonly #hash: (key: Key) => number;
   readonly #isSame: (a: Key, b: Key) => boolean;
@@ -41,9 +41,7 @@ export class ShardedMap<Key, Value> {
     this.#isSame = isSame;
   }
 
-  /**
-   * Copy-on-write: a shard is copied when either map changes it, so a million entries take no longer than a thousand.
-   */
+  /** Returns a copy in time that does not grow with the entries. A shard is only copied when either map changes it. */
   copy(): ShardedMap<Key, Value> {
     const copy = new ShardedMap<Key, Value>(this.#hash, this.#isSame);
     copy.#shards = [...this.#shards];

@@ -30,7 +30,7 @@ export class Slicer {
     this.#startedMs = this.#clock.monotonicMs();
   }
 
-  /** A longer pause, for work that must stay in the background. */
+  /** Sleeps for `restMs` before the next slice, so that background work leaves time for other work. */
   async rest(restMs: number): Promise<void> {
     if (restMs <= 0 || this.#skipsSleeps) return this.pause();
     const { promise, resolve } = Promise.withResolvers<void>();

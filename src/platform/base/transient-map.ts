@@ -24,7 +24,7 @@ export class TransientMap<Key, Value> {
     this.#cells.set(key, { value });
   }
 
-  /** False if it was not there. */
+  /** Returns false if the key was not in the map. */
   delete(key: Key): boolean {
     const cell = this.#cells.get(key);
     if (cell === undefined) return false;

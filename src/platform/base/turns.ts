@@ -5,23 +5,24 @@ import { Queue } from "./queue.ts";
 const turnsMs = 5;
 const turnsMsMax = 40;
 const overloadMs = 5_000;
-/** The same as a number of turns, each of which also has costs that are not measured, such as its system calls. */
+/** Limits the number of turns per iteration, because each turn also has unmeasured costs, such as its system calls. */
 const turnsMaxDefault = 250;
-/** A heavy turn may only resume a socket, whose data is then read outside of any turn. */
+/** Heavy turns have a lower limit, because one may just resume a socket, whose data is then read outside any turn. */
 const heavyTurnsMax = 32;
 
 /**
- * The order of waiting work. A connection that has used up its previous turn is heavy. Otherwise it is essential if
- * its calls are, for example lease renewals.
+ * The priority of waiting work, from highest to lowest. A connection is heavy if it has used up its previous turn.
+ * Otherwise it is essential if it makes essential calls, such as lease renewals, and light if it does not.
  */
 export type TurnWeight = "essential" | "light" | "heavy";
 
 type Work = () => void;
 
 /**
- * Limits the time that all clients together get in one iteration of the event loop. Slices alone do not: a thousand
- * requests that each yield after 2 ms still take two seconds. Raft, apply and timers do not take turns, so they run in
- * every iteration, however many clients wait.
+ * Limits the time that all clients together get in one iteration of the event loop. A turn is one uninterrupted piece
+ * of work for a client. Slicing each request is not enough, because a thousand requests that each yield after 2 ms
+ * still take two seconds. Raft, apply and timers do not take turns, so they run in every iteration, however many
+ * clients wait.
  */
 export class Turns {
   /** The clock for work that is done for clients: its `yield` waits for a turn. */
@@ -29,17 +30,17 @@ export class Turns {
   readonly #base: Clock;
   readonly #turnsMax: number;
   readonly #waiting = { essential: new Queue<Work>(), light: new Queue<Work>(), heavy: new Queue<Work>() };
-  /** Work that ran without waiting, since the last `#begin`. */
+  /** The number and total duration of the turns that have run without waiting since the last `#begin`. */
   #admitted = 0;
   #spentMs = 0;
   #isDue = false;
-  /** Calls of `#step` that are requested for the next iteration, and those left in this one. */
+  /** The number of `#step` calls that are scheduled for the next iteration, and the number left in this iteration. */
   #requested = 0;
   #stepsLeft = 0;
   #beganMs: MonotonicMs = 0;
   #hasServedHeavy = false;
   #allowedMs = turnsMs;
-  /** Work was left waiting when the last turn began, at this time. */
+  /** True if work was still waiting at the last step of an iteration. `#endedMs` is the time of that step. */
   #isBehind = false;
   #endedMs: MonotonicMs = 0;
   #behindMs: MonotonicMs = Number.NEGATIVE_INFINITY;
@@ -57,7 +58,7 @@ export class Turns {
     };
   }
 
-  /** Whether work may run now; otherwise it has to `wait`. Report its duration with `spend`. */
+  /** Reports whether work may run now. If so, the caller passes its duration to `spend`. If not, it has to `wait`. */
   admits(): boolean {
     if (this.#lightCount > 0 || this.#admitted >= this.#turnsMax || this.#spentMs >= turnsMs) return false;
     // Under light load the counts carry over between iterations: resetting them each time would cost more than the
@@ -70,7 +71,7 @@ export class Turns {
     return this.#waiting.essential.length + this.#waiting.light.length;
   }
 
-  /** Work has had to wait for more than one iteration within the last seconds. */
+  /** True if work has had to wait for more than one iteration within the last `overloadMs`. */
   get isOverloaded(): boolean {
     return this.#base.monotonicMs() - this.#behindMs < overloadMs;
   }
@@ -80,7 +81,7 @@ export class Turns {
     if (this.#spentMs > turnsMs / 2) this.#schedule();
   }
 
-  /** Resolves in a later iteration. What follows, up to the next wait for I/O, is the turn. */
+  /** Resolves in a later iteration. The turn lasts until the caller next waits for I/O. */
   take(weight: TurnWeight): Promise<void> {
     return new Promise((resolve) => this.wait(resolve, weight));
   }
@@ -92,8 +93,8 @@ export class Turns {
   }
 
   /**
-   * Each turn has a callback of its own, as Node runs promise continuations between callbacks: so their time counts
-   * too. The callbacks that come after the time is used up do nothing.
+   * Schedules a separate callback for each turn. Node runs promise continuations between callbacks, so their time is
+   * measured too. Callbacks that run after the time is used up leave the work queued.
    */
   #schedule(): void {
     const wanted = Math.min(this.#turnsMax, this.#lightCount + Math.min(heavyTurnsMax, this.#waiting.heavy.length));

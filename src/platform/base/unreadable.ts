@@ -1,4 +1,4 @@
-/** ext4, XFS and Btrfs report a failed checksum of their own as one of the last three. */
+/** ext4, XFS and Btrfs report a failure of their own checksums as EIO, EBADMSG or EUCLEAN. */
 const codes: readonly unknown[] = ["ENOENT", "EIO", "EBADMSG", "EUCLEAN"];
 
 /** Whether a read has failed because the file is missing or the medium is bad, and not for lack of a resource. */

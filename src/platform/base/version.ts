@@ -8,5 +8,5 @@ export const etcdVersion = "3.7.4";
 /** Version of the appliance, and of its packages. */
 export const applianceVersion: string = manifest.version;
 
-/** Version of the API: the first two parts. */
+/** The major and minor parts of `etcdVersion`. */
 export const apiVersion = "3.7";

@@ -1,6 +1,6 @@
 import type { Disk } from "./ports.ts";
 
-/** Name of a file while it is written. */
+/** The suffix of a file that is still being written. */
 const unfinishedSuffix = ".tmp";
 
 /**

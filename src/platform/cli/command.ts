@@ -8,7 +8,7 @@ export interface Command {
   readonly name: string;
   /** The rest of the usage line: `[options] <key> [range_end]`. */
   readonly operands?: string;
-  /** One line. */
+  /** A one-line description for the help. */
   readonly short: string;
   readonly long?: string;
   readonly flags?: readonly Flag[];
@@ -19,7 +19,9 @@ export interface Command {
   readonly choices?: readonly string[];
   /** Not shown by help and completion. */
   readonly hidden?: boolean;
-  /** Absent if only the subcommands can run: then help is printed. */
+  /**
+   * Loads the command's code. A command that only groups subcommands omits this, and prints its help when it is run.
+   */
   load?(): Promise<CommandRun>;
 }
 
@@ -32,7 +34,7 @@ export interface CliInvocation {
   readonly program: Program;
   /** The path from the program to the command. */
   readonly path: readonly Command[];
-  /** Operands. */
+  /** The operands, without flags and command names. */
   readonly args: readonly string[];
   /** Number of operands before "--"; undefined without "--". */
   readonly argsBeforeDash: number | undefined;
@@ -50,12 +52,12 @@ export interface Program {
   readonly convertError?: (error: unknown) => unknown;
 }
 
-/** `etcdctl member add` */
+/** Returns the full name of a command, such as `etcdctl member add`. */
 export function commandPath(path: readonly Command[]): string {
   return path.map(({ name }) => name).join(" ");
 }
 
-/** Every command except "help" itself has this flag. */
+/** Every command has this flag. */
 function helpFlag(command: Command): Flag {
   return { name: "help", short: "h", kind: "bool", help: `help for ${command.name}` };
 }

@@ -4,7 +4,7 @@ import type { FlagValues } from "./flag-values.ts";
 import type { CliIo } from "./io.ts";
 
 interface EnvironmentOptions {
-  /** `ETCDCTL`, without the underscore. */
+  /** The prefix of the variables without its underscore, such as `ETCDCTL`. */
   readonly prefix: string;
   /** Flags that may be set by variables. */
   readonly flags: readonly Flag[];

@@ -19,7 +19,10 @@ export class FlagValues {
     return this.#flags.get(name);
   }
 
-  /** For lists, the first value replaces the default and further ones are added. @throws {Error} for a bad value */
+  /**
+   * For lists, the first value replaces the default and further ones are added.
+   * @throws {Error} for a bad value
+   */
   set(name: string, text: string): void {
     const flag = this.#flag(name);
     const value = parseFlagValue(flag.kind, text);
@@ -47,7 +50,10 @@ export class FlagValues {
     return this.#value(name, kind) as bigint;
   }
 
-  /** Like `integer`, for numbers used in calculations: they must be exact. @throws {CliError} beyond 53 bits */
+  /**
+   * Like `integer`, for numbers used in calculations: they must be exact.
+   * @throws {CliError} beyond 53 bits
+   */
   number(name: string): number {
     const exact = this.integer(name);
     const value = Number(exact);
@@ -64,7 +70,7 @@ export class FlagValues {
     return this.#value(name, "duration") as number;
   }
 
-  /** In the format of the debug output. */
+  /** Returns the value of a flag of any kind, for example for the debug output. */
   shown(name: string): FlagValue {
     return this.#value(name, this.#flag(name).kind);
   }

@@ -7,12 +7,12 @@ type FlagKind = "bool" | "string" | "int" | "uint" | "duration" | "strings";
 
 /** A flag as data, for parsing, help and completion. */
 export interface Flag {
-  /** Without the dashes. */
+  /** The name of the flag, without leading dashes. */
   readonly name: string;
-  /** One letter. */
+  /** The one-letter shorthand, without its dash. */
   readonly short?: string;
   readonly kind: FlagKind;
-  /** In the form used on the command line. @default false, "", 0, 0s and [] */
+  /** The default, written as on the command line. If it is absent, the default is the zero value of the kind. */
   readonly initial?: string;
   readonly help: string;
   /** Values that completion offers. */
@@ -26,7 +26,10 @@ export interface Flag {
 /** Durations are milliseconds. */
 export type FlagValue = boolean | string | bigint | number | readonly string[];
 
-/** Parses a value like pflag. @throws {Error} with Go's message */
+/**
+ * Parses a value like pflag.
+ * @throws {Error} with Go's message
+ */
 export function parseFlagValue(kind: FlagKind, text: string): FlagValue {
   switch (kind) {
     case "bool":

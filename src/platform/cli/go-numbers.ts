@@ -28,7 +28,11 @@ function parseDigits(text: string, base: number): bigint | undefined {
   return BigInt(`${bigintPrefix[base]}${digits}`);
 }
 
-/** A 64-bit integer. @param base 10, 16, or 0 to detect it by the prefix. @throws {GoNumberError} */
+/**
+ * A 64-bit integer.
+ * @param base 10, 16, or 0 to detect it by the prefix.
+ * @throws {GoNumberError}
+ */
 export function parseGoInt(text: string, base: number): bigint {
   const [, sign = "", digits = ""] = /^([-+]?)(.*)$/s.exec(text) ?? [];
   const value = parseDigits(digits, base);
@@ -40,7 +44,11 @@ export function parseGoInt(text: string, base: number): bigint {
   return signed;
 }
 
-/** An unsigned 64-bit integer. @param base as for `parseGoInt`. @throws {GoNumberError} */
+/**
+ * An unsigned 64-bit integer.
+ * @param base as for `parseGoInt`.
+ * @throws {GoNumberError}
+ */
 export function parseGoUint(text: string, base: number): bigint {
   const value = parseDigits(text, base);
   if (value === undefined) throw new GoNumberError("ParseUint", text, "invalid syntax");

@@ -6,7 +6,7 @@ export interface CliIo {
   readonly stderr: CliOutput;
   /** Monotonic milliseconds, with fractions. */
   nowMs(): number;
-  /** Wall clock. */
+  /** Returns the wall-clock time. */
   date(): Date;
   /**
    * Resolves on SIGINT or SIGTERM, with the signal's name. After the first call, signals no longer terminate the
@@ -17,7 +17,10 @@ export interface CliIo {
 
 export interface CliInput {
   readonly isTerminal: boolean;
-  /** Reads until EOF. @throws {CliError} if the input exceeds the maximum request size */
+  /**
+   * Reads until EOF.
+   * @throws {CliError} if the input exceeds the maximum request size
+   */
   readAll(): Promise<Buffer>;
   /**
    * One line without its terminator, or undefined at the end of the input. Text after the last "\n" is not a line.

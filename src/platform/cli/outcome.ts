@@ -1,4 +1,5 @@
-// The output of the commands that upstream lacks, for people and for configuration management.
+// Commands that upstream does not have report their results through an `Outcome`, either as text for people or as JSON
+// for configuration management tools.
 
 import type { CliInvocation } from "./command.ts";
 import { parseOutputFormat } from "./write-out.ts";

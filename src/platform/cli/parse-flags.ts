@@ -10,7 +10,10 @@ export interface Operands {
   readonly argsBeforeDash: number | undefined;
 }
 
-/** Sets `values` and returns the operands. @throws {Error} with pflag's message */
+/**
+ * Sets `values` and returns the operands.
+ * @throws {Error} with pflag's message
+ */
 export function parseFlags(args: readonly string[], values: FlagValues): Operands {
   const operands: string[] = [];
   const rest = [...args];

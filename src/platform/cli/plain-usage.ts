@@ -4,7 +4,7 @@ import { goQuoteText } from "../base/index.ts";
 import { type Command, commandPath, flagsOf } from "./command.ts";
 import { type Flag, formatDefault, valueWhenBare } from "./flag.ts";
 
-/** Widest name of a command without further padding. */
+/** Command names are padded to this width. */
 const nameColumns = 11;
 
 /** Describes the last command on the path. */
@@ -53,7 +53,7 @@ function formatName(flag: Flag): string {
   return `${short}--${flag.name}${type}`;
 }
 
-/** Only defaults that are not the zero value of their type. */
+/** Formats the default of a flag for the help, if the flag declares one. */
 function defaultOf(flag: Flag): string {
   if (flag.initial === undefined) return "";
   const shown = formatDefault(flag);

@@ -6,11 +6,10 @@ import { LineReader } from "./line-reader.ts";
 import { readAll } from "./read-all.ts";
 import { TypedSecret } from "./typed-secret.ts";
 
-/** Default number of columns. */
 const columnsDefault = 80;
 /** Exit code that a shell reports for a program killed by SIGPIPE: 128 plus the signal's number. */
 const brokenPipeExitCode = 141;
-/** The same for SIGINT. */
+/** The exit code that a shell reports for a program killed by SIGINT. */
 const interruptedExitCode = 130;
 
 /** The current process. Nothing is opened before it is used. */
@@ -29,7 +28,7 @@ export function processIo(): CliIo {
   };
 }
 
-/** Like `performance.now`, whose module takes two milliseconds to load. */
+/** This avoids `performance.now`, whose module takes two milliseconds to load. */
 function monotonicMs(): number {
   const [seconds, nanoseconds] = process.hrtime();
   return seconds * 1e3 + nanoseconds / 1e6;
@@ -125,7 +124,7 @@ async function secretFromTerminal(prompt: string): Promise<string> {
     if (state === "done") end();
     if (state === "interrupted") fail(new QuietExit(interruptedExitCode));
   };
-  // A reply sent as soon as the prompt appears must not be shown either.
+  // Echo is turned off before the prompt is printed, so that even an immediate reply is not shown.
   stdin.setRawMode(true);
   process.stdout.write(prompt);
   stdin.on("data", onKeys).on("end", end).on("error", fail).resume();

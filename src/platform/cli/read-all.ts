@@ -2,7 +2,10 @@ import type { Readable } from "node:stream";
 import { badInput } from "./cli-error.ts";
 import { inputBytesMax } from "./limits.ts";
 
-/** Reads until EOF. @throws {CliError} if the input exceeds the maximum request size */
+/**
+ * Reads until EOF.
+ * @throws {CliError} if the input exceeds the maximum request size
+ */
 export async function readAll(stream: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;

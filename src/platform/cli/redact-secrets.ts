@@ -3,15 +3,14 @@ import { redactArguments } from "../base/index.ts";
 
 let given: readonly string[] = [];
 
-/** What `redactSecrets` has returned, for a program that executes itself again. */
+/** Returns the unredacted arguments that `redactSecrets` has saved, for a program that re-executes itself. */
 export function getGivenArguments(): readonly string[] {
   return given;
 }
 
 /**
- * Hides passwords, tokens and keys from other processes. Call it first.
- * @returns the arguments after the program's name, as given; `process.argv` and `ps` have them without secrets from now
- * on
+ * Hides passwords, tokens and keys from `process.argv`, `ps` and core files. Call it before anything else.
+ * @returns the original arguments after the program's name, including their secrets
  */
 export function redactSecrets(): readonly string[] {
   leaveMemoryOutOfCoreFiles();
@@ -25,8 +24,8 @@ export function redactSecrets(): readonly string[] {
 }
 
 /**
- * A core size limit of 0 is not enough: programs that the kernel pipes core files to may ignore it. The file is absent
- * without /proc, and not writable in some sandboxes.
+ * Excludes the process's memory from core files. A core size limit of 0 is not enough, because a program that the
+ * kernel pipes core files to may ignore it. Errors are ignored, as /proc may be missing or read-only in a sandbox.
  */
 function leaveMemoryOutOfCoreFiles(): void {
   try {
@@ -34,7 +33,7 @@ function leaveMemoryOutOfCoreFiles(): void {
   } catch {}
 }
 
-/** Node writes the title over the command line that `ps` shows, and changes the name that `top` shows as well. */
+/** Replaces the command line that `ps` shows. Setting the title also changes the process name, so that is restored. */
 function showCommandLine(shown: readonly string[]): void {
   try {
     const name = readFileSync("/proc/self/comm");

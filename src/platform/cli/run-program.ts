@@ -20,7 +20,10 @@ export async function runProgram(program: Program, argv: readonly string[], io: 
   }
 }
 
-/** Parses a command line. @throws {Error} with cobra's message if it is invalid */
+/**
+ * Parses a command line.
+ * @throws {Error} with cobra's message if it is invalid
+ */
 export function parseCommandLine(root: Command, argv: readonly string[]) {
   const { path, args } = findCommand(root, argv);
   const { own, inherited } = flagsOf(path);
@@ -71,7 +74,7 @@ async function readFlags(args: readonly string[], flags: FlagValues, context: Us
   }
 }
 
-/** Printed once before the usage, and once after it. */
+/** Reports an invalid command line as upstream does, with the message both before and after the usage text. */
 async function reportUsageError(message: string, { program, path, io }: UsageContext): Promise<Error> {
   io.stderr.write(`Error: ${message}\n`);
   if (program.help === "plain") {

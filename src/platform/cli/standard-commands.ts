@@ -74,6 +74,6 @@ export function versionCommand(program: string): Command {
 async function printVersion({ io, program }: CliInvocation): Promise<void> {
   const { root, version, apiVersion } = program;
   io.stdout.write(`${root.name} version: ${version}\nAPI version: ${apiVersion}\n`);
-  // With a capital V, so that `grep version` still finds only upstream's lines.
+  // "Version" is capitalized, so that `grep version` still finds only the lines that upstream prints.
   io.stdout.write(`Appliance Version: ${applianceVersion}\nGit SHA: ${applianceCommit}\n`);
 }

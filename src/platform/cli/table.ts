@@ -43,7 +43,7 @@ function wrap(text: string): string[] {
   const words = text.replaceAll("\n", " ").split(" ");
   const widths = words.map(displayWidth);
   const limit = Math.max(cellColumnsMax, ...widths);
-  /** For the lines from word n on: their cost, and the first word of the second line. */
+  /** `cost[n]` is the lowest cost of wrapping the words from n on, and `next[n]` is where their second line starts. */
   const cost = new Array<number>(words.length + 1).fill(0);
   const next = new Array<number>(words.length + 1).fill(words.length);
   for (let start = words.length - 1; start >= 0; start -= 1) {

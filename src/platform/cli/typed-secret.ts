@@ -1,5 +1,5 @@
 const interruptKey = "\u0003";
-/** Enter, and the end of the input. */
+/** Enter and Ctrl-D end the input. */
 const endKeys = ["\r", "\n", "\u0004"];
 const eraseKeys = ["\u007f", "\b"];
 

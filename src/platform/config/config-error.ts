@@ -11,7 +11,7 @@ export type ConfigExitCode = 1 | 2;
 export interface ConfigErrorDetails {
   /** The flag name without dashes, whatever the source: `heartbeat-interval`. */
   readonly setting: string;
-  /** As given. Never a secret: the caller masks those. */
+  /** The value as the operator wrote it. The caller must mask it if it is a secret. */
   readonly given: string;
   readonly source: Source;
   /** What is wrong, without the value's source; etcd's message if it has one. */

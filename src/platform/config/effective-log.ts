@@ -9,8 +9,8 @@ import { findRow, type SettingName, settingNames } from "./table/settings-table.
 export const effectiveSettingsMessage = "effective settings";
 
 /**
- * Fields of that line: `given` has the effective value and source of each setting that was given, `default` the
- * effective values of all others.
+ * Returns the fields of the "effective settings" log line. `given` has the effective value and the source of each
+ * setting that was given, and `default` has the effective values of all others.
  */
 export function effectiveSettingsFields(resolved: Resolved): LogFields {
   const given: Record<string, LogFields> = {};

@@ -17,7 +17,7 @@ default (shown in quotes). A boolean flag is set by its name alone or with =true
 Durations are written as 300ms, 5s or 1h30m.
 `;
 
-/** Ends with a newline. */
+/** Returns the whole help text, with a trailing newline. */
 export function helpText(): string {
   const sections = (Object.keys(groups) as Group[]).map(formatSection);
   return [opening, ...sections, ignoredSection()].join("\n");

@@ -21,7 +21,7 @@ const leftovers: readonly Leftover[] = [
   },
 ];
 
-/** Without surrounding quotes of any kind. */
+/** Removes straight and typographic quotes from both ends of a value. */
 export function stripQuotes(value: string): string {
   return value.replace(/^["'\u2018-\u201f]+|["'\u2018-\u201f]+$/g, "");
 }

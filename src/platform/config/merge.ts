@@ -72,7 +72,7 @@ export function merge(givens: readonly Given[]): Merged {
   return { values: values as SettingValues, provenance: provenance as Provenance, warnings };
 }
 
-/** The switches in feature-gates as values of the settings that they replace. */
+/** Converts each gate in feature-gates to a value of the older setting that the gate replaces. */
 function expandFeatureGates(given: ParsedGiven): ParsedGiven[] {
   if (given.setting !== "featureGates") return [];
   const gates = settingsTable.featureGates.kind.parse(given.text);
@@ -119,7 +119,10 @@ function overridden(winner: ParsedGiven, other: ParsedGiven): ConfigWarning {
   };
 }
 
-/** For renamed settings, the table has the present name; feature-gates replaces the flags that it covers. */
+/**
+ * Creates the error for two names of one setting that have different values. It recommends feature-gates if that is one
+ * of the names, and otherwise the setting's current name.
+ */
 function conflictingNames(winner: ParsedGiven, other: ParsedGiven): ConfigError {
   const row = findRow(winner.setting);
   const present = [winner, other].some((given) => given.flag === "feature-gates") ? "feature-gates" : row.flag;

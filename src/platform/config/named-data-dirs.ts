@@ -1,17 +1,17 @@
-// Every data directory that is named anywhere. One of them is used. But if that would create a new member while another
-// directory already has one, the settings are probably wrong.
+// Collects the data directories that any source of settings names, although only one is used. If that one would create
+// a new member while another already holds a member, the settings are probably wrong.
 import { stripQuotes } from "./leftovers.ts";
 import type { Given, ParsedSource } from "./readers/parsed-source.ts";
 import { describeSource } from "./source.ts";
 
 export interface NamedDataDir {
-  /** As written, or as derived from a name. */
+  /** The path as it was written, or the default path for a member name. */
   readonly path: string;
-  /** A phrase that fits after "from". */
+  /** Describes the source of the path, as a phrase that can follow "from" in a message. */
   readonly from: string;
 }
 
-/** From flags and variables. */
+/** Returns every data-dir among the given values or, if there is none, the default directory for every name. */
 export function namedDataDirs(givens: readonly Given[]): NamedDataDir[] {
   const named = givens.filter(({ setting }) => setting === "dataDir").flatMap(asNamed);
   const isNamed = named.length > 0;
@@ -19,8 +19,8 @@ export function namedDataDirs(givens: readonly Given[]): NamedDataDir[] {
 }
 
 /**
- * From a configuration file. Upstream etcd then reads nothing else, so without a directory in the file, its member uses
- * the default.
+ * Returns the data directories that a configuration file implies. With a file, upstream ignores flags and variables, so
+ * if the file sets no data-dir, an upstream member has used the default directory.
  */
 export function dataDirsOfFile({ givens }: ParsedSource, path: string): NamedDataDir[] {
   const named = givens.filter(({ setting }) => setting === "dataDir").flatMap(asNamed);
@@ -29,7 +29,9 @@ export function dataDirsOfFile({ givens }: ParsedSource, path: string): NamedDat
   return [{ path: `${name?.text ?? "default"}.etcd`, from: `file ${path}, which sets no data-dir` }];
 }
 
-/** Also tries the path without quotes that became part of it: the member may have been started without them. */
+/**
+ * Returns the path both with and without stray quotes, because the member may have been started without them before.
+ */
 function asNamed({ text, source }: Given): NamedDataDir[] {
   const from = describeSource(source);
   const paths = new Set([text, stripQuotes(text)].filter((path) => path !== ""));

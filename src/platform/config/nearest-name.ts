@@ -1,4 +1,4 @@
-/** Longest name that is compared, so that very long input costs nothing. */
+/** Longer names get no suggestion, so that huge input cannot make the comparison slow. */
 const comparedCharsMax = 100;
 
 /** Single-character edits between two words (Levenshtein 1965), one row of the table at a time. */
@@ -15,7 +15,7 @@ function editDistance(from: string, to: string): number {
   return previous[to.length]!;
 }
 
-/** The known name most similar to the wrong one; undefined if none is within a third of its length. */
+/** Returns the most similar known name, if one is within two edits or a third of the wrong name's length. */
 export function nearestName(wrong: string, known: Iterable<string>): string | undefined {
   if (wrong.length > comparedCharsMax) return undefined;
   let nearest: string | undefined;

@@ -2,12 +2,12 @@ import { isLoopback } from "../address/index.ts";
 import type { Settings } from "./settings.ts";
 import { findRow } from "./table/settings-table.ts";
 
-/** Logged once when a member starts with such listeners. */
+/** This is logged once at startup if `plainListeners` finds any listeners. */
 export const plainListenersMessage =
   "plain HTTP on a network address: anyone on that network can read and modify all data";
 
 export interface PlainListener {
-  /** Without dashes. */
+  /** The name of the flag, without leading dashes. */
   readonly flag: string;
   readonly url: string;
 }

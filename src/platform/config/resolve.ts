@@ -30,7 +30,7 @@ export interface RunResolution {
   readonly kind: "run";
   readonly settings: Settings;
   readonly provenance: Provenance;
-  /** In the order in which they were found; for the log. */
+  /** The warnings to log, in the order in which they were found. */
   readonly warnings: readonly ConfigWarning[];
   /** Other data directories that were named. */
   readonly otherDataDirs: readonly NamedDataDir[];
@@ -41,13 +41,13 @@ export type Resolution =
   | RunResolution
   | { readonly kind: "help"; readonly text: string }
   | { readonly kind: "version"; readonly text: string }
-  /** Check the settings with `checkSettings`. */
+  /** The caller should check the settings with `checkSettings` instead of starting a member. */
   | { readonly kind: "check"; readonly form: Exclude<CheckForm, "off"> };
 
 const nothing: ParsedSource = { givens: [], warnings: [] };
 
 /**
- * Determines every setting: flag before file before environment before default.
+ * Determines every setting. The precedence, from highest to lowest, is flag, file, environment and default.
  * @throws {ConfigError} For the first error, with etcd's exit code.
  */
 export async function resolveSettings(input: SettingsInput): Promise<Resolution> {
@@ -73,7 +73,7 @@ function parseCheckForm({ givens }: ParsedSource): CheckForm {
 
 /** The result of a check of settings without a start. */
 export interface SettingsCheck {
-  /** Each of them prevents a start. */
+  /** Any one of these errors prevents the member from starting. */
   readonly errors: readonly ConfigError[];
   readonly warnings: readonly ConfigWarning[];
   /** Absent if values are invalid, as nothing can be determined then. */
@@ -81,9 +81,9 @@ export interface SettingsCheck {
 }
 
 /**
- * Every error in the settings, instead of the first: either all invalid values, or all contradictions between valid
- * ones.
- * @param environment - Read instead of the process environment.
+ * Like `resolveSettings`, but collects errors instead of throwing the first. It reports all invalid values or, if there
+ * are none, all contradictions between settings.
+ * @param environment - The variables to use instead of the process environment.
  */
 export async function checkSettings(
   input: SettingsInput,
@@ -122,15 +122,16 @@ interface Sources {
   readonly dataDirs: readonly NamedDataDir[];
 }
 
-/** From lowest to highest precedence. */
+/** Lists the given values of all sources, from lowest to highest precedence. */
 function collectGivens({ environment, file, commandLine }: Omit<Sources, "dataDirs">): Given[] {
   const fileGivens = file.givens.filter(({ setting }) => setting !== "configFile");
   return [...environment.givens, ...fileGivens, ...commandLine.givens];
 }
 
 /**
- * The variables beside a configuration file. Upstream etcd then reads none, so one that is invalid, or contradicts the
- * file, does not abort startup. But variables about security are never ignored.
+ * Drops, with a warning, environment variables that are invalid or contradict the configuration file. Upstream ignores
+ * all variables when it has a file, so they must not prevent a start here. Security and auth variables are never
+ * dropped.
  */
 function dropConflictingVariables(sources: Sources): ParsedSource {
   let { environment } = sources;

@@ -5,14 +5,14 @@ import { decodeFileText } from "./readers/file-text.ts";
 import type { ConfigWarning } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
 
-/** Set by the units of the appliance: the files with the variables, separated by colons. */
+/** The appliance's units set this variable to the paths of their environment files, separated by colons. */
 const filesVariable = "SETTINGS_FILES";
 
 export interface ServiceFile {
   readonly path: string;
-  /** What its author sees in an editor. */
+  /** The content of the file as an editor shows it. */
   readonly text: string;
-  /** What systemd reads, if that differs: it keeps a byte-order mark, and reads nothing of UTF-16. */
+  /** The content as systemd sees it, if that differs. systemd keeps a byte-order mark, and ignores a UTF-16 file. */
   readonly systemdText?: string;
 }
 

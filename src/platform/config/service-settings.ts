@@ -1,5 +1,5 @@
-// The settings of the etcd service from its unit (systemd/etcd.service): a variable, two files, and flags that these
-// may contain.
+// Reconstructs the settings that systemd/etcd.service passes to the member. They come from the unit's ETCD_DATA_DIR,
+// its two environment files, and the flags in DAEMON_ARGS.
 import { ConfigError } from "./config-error.ts";
 import { type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
 import { readEnvironmentFile } from "./readers/env-file.ts";
@@ -7,7 +7,7 @@ import type { Given, ParsedSource } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
 import { ignoredFileWarnings, type ServiceFile } from "./service-files.ts";
 
-/** In the order in which the unit reads them: if a variable is in both, the later one wins. */
+/** The environment files in the order in which the unit reads them. If both set a variable, the later file wins. */
 export const serviceFiles: readonly string[] = ["/etc/etcd/etcd.conf", "/etc/default/etcd"];
 const serviceDataDir = "/var/lib/etcd/default";
 const argumentsVariable = "DAEMON_ARGS";
@@ -36,8 +36,8 @@ export function readServiceSettings(files: readonly ServiceFile[]): ServiceSetti
 }
 
 /**
- * An error in a variable is reported at its last line in these files, if it has any: that is where the unit has read
- * it.
+ * Points an error about an environment variable at the last line that sets it in the unit's files, because that is
+ * where the value came from. Other errors are returned unchanged.
  */
 export function locateInFiles(error: ConfigError, files: readonly ServiceFile[]): ConfigError {
   const { source } = error;

@@ -16,13 +16,13 @@ export interface Origin {
   readonly source: Source;
   /** The name used: the flag of the setting or an alias, without dashes. */
   readonly flag: string;
-  /** As given, or the default as written in the table; masked if it is a secret. */
+  /** The text that was given, or else the default from the table. A secret is masked. */
   readonly given: string;
 }
 
 export type Provenance = Readonly<Record<SettingName, Origin>>;
 
-/** The text of a setting for logs and messages. */
+/** Masks the secrets in a setting's value, so that it can appear in logs and messages. */
 export function redactValue(name: SettingName, text: string): string {
   return findRow(name).secret === true && text !== "" ? "***" : redactCredentials(text);
 }

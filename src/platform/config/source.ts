@@ -7,7 +7,7 @@ export type Source =
       readonly kind: "file";
       readonly style: "yaml" | "environment";
       readonly path: string;
-      /** Counted from 1. */
+      /** The line number, counted from 1. */
       readonly line: number;
       /** The key or variable as written in the file. */
       readonly key: string;

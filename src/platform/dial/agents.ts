@@ -1,5 +1,5 @@
-// Agents for `http.request`, with the verifier and through HTTP proxies. Unlike those of node:https they never resume a
-// TLS session, as that is not verified again.
+// Agents for `http.request` that use the appliance's certificate verifier and support HTTP proxies. Unlike the agents
+// of node:https, they never resume a TLS session, because a resumed session is not verified again.
 import type { Agent, AgentOptions, ClientRequestArgs } from "node:http";
 import type { NetConnectOpts, Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -8,11 +8,13 @@ import { connectTcp, formatHostPort } from "../address/index.ts";
 import { type Environment, findHttpProxy } from "./http-proxy.ts";
 import { connectToProxy, openTunnel } from "./tunnel.ts";
 
-/** Loaded on first use: etcdctl starts without it. */
+/** node:http is loaded on first use, so that etcdctl does not pay for it at startup. */
 const http = () => process.getBuiltinModule("node:http");
 
 interface TlsRoute {
-  /** Starts TLS: at the request's address, or on `socket` if that is a tunnel. */
+  /**
+   * Starts TLS over `options.socket` if a tunnel is open, and otherwise over a new connection to the request's address.
+   */
   connect(options: ConnectionOptions): Duplex;
   /** The HTTP proxy for `host:port`; undefined to connect directly. */
   findProxy(target: string): URL | undefined;
@@ -36,7 +38,7 @@ export function createTlsAgent(options: AgentOptions, route: TlsRoute): Agent {
   return agent;
 }
 
-/** For requests without TLS. Those to a proxy carry absolute URLs (RFC 9112 section 3.2.2). */
+/** Creates an agent for plain HTTP. Requests through a proxy carry absolute URLs (RFC 9112 section 3.2.2). */
 export function createPlainAgent(options: AgentOptions, proxy: URL | undefined): Agent {
   const agent = new (http().Agent)({ ...options, ...(proxy && { proxyEnv: { HTTP_PROXY: proxy.href } }) });
   agent.createConnection = (request) =>

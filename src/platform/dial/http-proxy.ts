@@ -21,7 +21,10 @@ export function findHttpProxy(url: URL, env: Environment): URL | undefined {
   return parseHttpProxy(given, name);
 }
 
-/** @param setting for the error @throws {Error} if the text is not a valid proxy URL */
+/**
+ * @param setting the name of the setting, for the error message
+ * @throws {Error} if the text is not a valid proxy URL
+ */
 export function parseHttpProxy(text: string, setting: string): URL {
   const wanted = text.includes("://") ? text : `http://${text}`;
   if (URL.canParse(wanted) && /^https?:\/\//i.test(wanted)) return new URL(wanted);
@@ -35,7 +38,7 @@ export function parseHttpProxy(text: string, setting: string): URL {
  */
 export function findTunnelProxy(target: string, env: Environment): URL | undefined {
   const url = `https://${target}`;
-  // An address with an IPv6 zone is not a URL, and is local to its link.
+  // An address with an IPv6 zone cannot be parsed as a URL. It is link-local, so it needs no proxy.
   return URL.canParse(url) ? findHttpProxy(new URL(url), env) : undefined;
 }
 

@@ -5,9 +5,11 @@ interface SrvResolver {
   resolveSrv(name: string): Promise<SrvRecord[]>;
 }
 
-/** The records of the first name that has any. Rejects with the resolver's error for the name as it was given. */
+/**
+ * Returns the records of the first search name that has any. If none has, it rejects with the error for `name` itself.
+ */
 export async function lookupSrv(name: string, resolver: SrvResolver): Promise<SrvRecord[]> {
-  // Loaded on first use: etcdctl starts without them.
+  // These modules are loaded on first use, so that etcdctl does not pay for them at startup.
   const [{ readFile }, { hostname }] = await Promise.all([import("node:fs/promises"), import("node:os")]);
   const resolvConf = await readFile("/etc/resolv.conf", "utf8").catch(() => "");
   let failure: unknown;

@@ -7,7 +7,7 @@ import { connectTls } from "./verified-tls.ts";
 /** Timeout for opening a tunnel through an HTTP proxy. */
 const tunnelTimeoutMs = 10_000;
 
-/** For proxies with an `https` URL. */
+/** The CAs that verify proxies with an `https` URL. */
 const proxyTrust = TrustStore.public();
 
 /** @param socket - A TCP connection to the proxy. @default a new one */
@@ -23,7 +23,10 @@ interface TunnelOptions {
   readonly socket?: Socket;
 }
 
-/** A connection to `host:port` through an HTTP proxy (RFC 9110 section 9.3.6). @throws {Error} that names the proxy */
+/**
+ * A connection to `host:port` through an HTTP proxy (RFC 9110 section 9.3.6).
+ * @throws {Error} that names the proxy
+ */
 export function openTunnel(proxy: URL, target: string, { socket }: TunnelOptions = {}): Promise<Socket> {
   const { username, password } = proxy;
   const { host, port } = parseUrlAddress(proxy);
@@ -34,7 +37,7 @@ export function openTunnel(proxy: URL, target: string, { socket }: TunnelOptions
       reject(new Error(`the HTTP proxy ${formatHostPort(host, port)} cannot connect to ${target}: ${reason}`));
     };
     const credentials = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`);
-    // Loaded on first use: etcdctl starts without it.
+    // node:http is loaded on first use, so that etcdctl does not pay for it at startup.
     const request = process.getBuiltinModule("node:http").request({
       method: "CONNECT",
       path: target,

@@ -5,27 +5,32 @@ import { type TrustStore, takePresented, type VerifiedPeer, verifyPeer } from ".
 
 /** How to verify a server. */
 export interface TlsDial {
-  /** From `createTlsContext`. It trusts no CA, so only the verifier can accept a server. */
+  /** A context from `createTlsContext`. It trusts no CA, so only `verifyPeer` can accept a server. */
   readonly secureContext: SecureContext;
-  /** undefined: any certificate is accepted. */
+  /** The trusted CAs. If this is undefined, any certificate is accepted. */
   readonly trust: TrustStore | undefined;
   /** The name or address that the certificate must be valid for. */
   readonly host: string;
   readonly nowMs?: () => number;
-  /** Further rules for a verified server. @throws {Error} to reject it */
+  /**
+   * Further rules for a verified server.
+   * @throws {Error} to reject it
+   */
   readonly admit?: (peer: VerifiedPeer) => void;
 }
 
-/** Node calls `verifyError` after the handshake, and closes the socket with its result before any data is sent. */
+/** Node calls `verifyError` after the handshake. If it returns an error, Node closes the socket before sending data. */
 interface ClientSide extends TLSSocket {
-  /** Not `ssl`, which is null once Node has gone on to the next address of a host name. */
+  /** This is used instead of `ssl`, which is null once Node has moved on to the next address of a host name. */
   readonly _handle: { verifyError(): unknown };
 }
 
-/** `tls.connect` with the verifier. The socket emits `secureConnect`, or an error such as a `CertificateError`. */
+/**
+ * Like `tls.connect`, but uses `verifyPeer`. The socket emits `secureConnect`, or an error such as `CertificateError`.
+ */
 export function connectTls(options: ConnectionOptions, dial: TlsDial): TLSSocket {
   const { secureContext, trust, host, nowMs = Date.now, admit } = dial;
-  // Loading TLS takes milliseconds, which plain connections save.
+  // node:tls is loaded on first use, which saves a few milliseconds in programs that only use plaintext.
   const socket = dialWith((defaults) =>
     process.getBuiltinModule("node:tls").connect({
       ...defaults,

@@ -5,15 +5,17 @@ import { dirname, resolve } from "node:path";
 export interface Account {
   readonly name: string;
   readonly uid: number;
-  /** The primary group first. */
+  /** The IDs of the account's groups, starting with its primary group. */
   readonly gids: readonly number[];
   readonly home?: string | undefined;
 }
 
-/** User= of the unit. */
+/** The user that the systemd unit names in User=. */
 const serviceUser = "etcd";
 
-/** The account of this process, unless root checks the settings of the service. */
+/**
+ * Returns the service's account if `isService` is set and the process runs as root, and otherwise the process's own.
+ */
 export async function resolveAccount({ isService }: { readonly isService: boolean }): Promise<Account> {
   const uid = process.getuid!();
   const own = { name: "this user", uid, gids: [process.getgid!(), ...process.getgroups!()] };
@@ -21,7 +23,7 @@ export async function resolveAccount({ isService }: { readonly isService: boolea
   return findAccount(serviceUser, await readAccountFiles()) ?? own;
 }
 
-/** The owner of a file. One that /etc/passwd does not list has only the file's group. */
+/** Returns the account that owns a file. If /etc/passwd does not list it, the file's group is its only group. */
 export async function findAccountById({ uid, gid }: Omit<Ownership, "mode">): Promise<Account> {
   const files = await readAccountFiles();
   const name = new RegExp(`^([^:\\n]+):[^:\\n]*:${uid}:`, "m").exec(files.passwd)?.[1];
@@ -47,7 +49,7 @@ export function findAccount(
   return { name: `user ${name}`, uid: Number(user[2]), gids, home: user[5] };
 }
 
-/** Bits of a mode for others; shifted for the owner and the group. */
+/** The permission bits for "others" in a file mode. They are shifted left for the group and the owner. */
 const bits = { read: 4, write: 2, enter: 1 } as const;
 export type Right = keyof typeof bits;
 

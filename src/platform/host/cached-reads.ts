@@ -1,16 +1,16 @@
 // A read in Node's thread pool costs the main thread more than copying a block from the kernel's page cache. Linux can
 // do that copy at once, and refuses it if it would have to wait for the disk: preadv2(2) with RWF_NOWAIT.
 
-/** Fills the buffer without waiting for the disk. false: it has to be read in the usual way. */
+/** Fills the buffer from the page cache. If it returns false, the caller has to do an ordinary read. */
 export type CachedRead = (fd: number, into: Buffer, position: number) => boolean;
 
 const rwfNowait = 8;
 /** Copying more than this costs as much as the thread pool does. */
 const readBytesMax = 64 << 10;
-/** Reads in one turn of the event loop: about a millisecond's work. */
+/** The limit on cached reads per iteration of the event loop, which amounts to about a millisecond of work. */
 const turnReadsMax = 128;
 
-/** undefined without Linux, preadv2 or node:ffi. On a file system without RWF_NOWAIT every read is refused. */
+/** Returns undefined without Linux, preadv2 or node:ffi. A file system without RWF_NOWAIT refuses every cached read. */
 export function loadCachedRead(): CachedRead | undefined {
   if (process.platform !== "linux" || (process.arch !== "x64" && process.arch !== "arm64")) return undefined;
   try {
@@ -31,7 +31,10 @@ export function loadCachedRead(): CachedRead | undefined {
   }
 }
 
-/** Callers expect that a sequence of reads lets other work run, which it does when one goes to the thread pool. */
+/**
+ * Refuses reads beyond `turnReadsMax` per iteration. Callers expect a long sequence of reads to yield to the event
+ * loop, and that only happens when a read goes to the thread pool.
+ */
 function limitPerTurn(read: CachedRead): CachedRead {
   let reads = 0;
   const reset = (): void => {

@@ -8,24 +8,30 @@ import type { memoryMetrics } from "./metrics/memory-metrics.ts";
 import type { InstrumentsOf } from "./metrics/rows.ts";
 
 const mib = 1024 * 1024;
-/** The budget's share of what the runtime leaves. The rest is for caches, the key index, and garbage. */
+/**
+ * The budget's fraction of the memory that the runtime does not need. The rest is for caches, the key index and
+ * garbage.
+ */
 const budgetShare = 0.4;
 const budgetBytesMin = 8 * mib;
-/** The largest request takes four times its size as JSON, and large reservations get three quarters of the budget. */
+/**
+ * The budget must be this many times the largest request, because a request takes four times its size as JSON, and
+ * large reservations may use only three quarters of the budget.
+ */
 const bytesPerRequestByte = 6;
 
 const largestClientsMax = 5;
 const largestClientsKeptMs = 300_000;
-/** A process that stays too large spends only a few percent of its time on extra collections. */
+/** The pause between forced garbage collections. It limits them to a few percent of the time under lasting pressure. */
 const collectionPauseMs = 1_000;
 const pollMs = { busy: 50, idle: 1_000 };
 
 interface BudgetSize {
   /** The setting --client-memory-bytes; 0 derives the size from the memory limit. */
   readonly configuredBytes: number;
-  /** What the program needs without clients. */
+  /** The memory that the program needs without any clients. */
   readonly runtimeBytes: number;
-  /** The largest request on the wire, for which there is always room. */
+  /** The wire size of the largest allowed request. The budget is always large enough for one such request. */
   readonly requestBytesMax: number;
 }
 
@@ -33,7 +39,7 @@ interface ClientMemoryDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: InstrumentsOf<typeof memoryMetrics>;
-  /** By how much the process is too large. @default measured against the memory limit */
+  /** Returns the bytes by which the process exceeds its memory target. The default is `readExcessBytes`. */
   readonly excessBytes?: () => number;
 }
 
@@ -90,7 +96,10 @@ export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): Memo
   return budget;
 }
 
-/** Keeps the hosts that used most for a while, as an operator usually looks after an overload has passed. */
+/**
+ * Exports the hosts that use the most memory while the budget is short. The values are kept for a while, because an
+ * operator usually looks only after an overload has passed.
+ */
 class LargestClients {
   readonly #gauges: ClientMemoryDeps["metrics"]["etcd_client_memory_largest_bytes"];
   #updatedMs: MonotonicMs = Number.NEGATIVE_INFINITY;

@@ -1,6 +1,6 @@
-// One process per data directory. Node has no flock, so the lock is the one that SQLite, which is part of Node, takes
-// for an exclusive transaction: fcntl record locks on a file that stays empty. The kernel releases them however the
-// process dies, and they work between containers that share a volume. See docs/decisions/0007.
+// This lock ensures that only one process uses a data directory. Node has no flock, so its built-in SQLite opens an
+// exclusive transaction, which takes fcntl record locks on a file that stays empty. The kernel releases them however
+// the process exits, and they work between containers that share a volume. See docs/decisions/0007.
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -26,8 +26,8 @@ export interface DataDirLockOptions {
 }
 
 /**
- * The lock, or undefined if another process (or this one) holds it.
- * @param path - A file that is created if missing; it replaces a link.
+ * Takes the lock, or returns undefined if this or another process already holds it.
+ * @param path - The lock file, which is created if it is missing. A symbolic link at this path is removed first.
  */
 export function tryLock(path: string): DataDirLock | undefined {
   // SQLite resolves links itself, which bypasses even the kernel's protection of directories such as /tmp.

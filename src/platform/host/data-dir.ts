@@ -8,24 +8,24 @@ import { rejectUntrustedLinks } from "./trusted-path.ts";
 
 /** Only the owner may access a data directory. */
 export const dataDirMode = 0o700;
-/** Known top-level names: etcd's own, and that of a file system. */
+/** The top-level names that etcd or the file system creates. */
 const knownNames: ReadonlySet<string> = new Set(["member", "proxy", "fixtures", "lost+found"]);
 /** Files created by importing the data of upstream etcd or by a restore, including the kept originals. */
 const importName = /^(imported(\.partial)?|REPLACING|(member|proxy)\.(official|before|removed)-.*)$/;
-/** Maximum number of foreign names listed; the rest is counted. */
+/** The maximum number of unknown entries that a report lists. */
 const foreignNamesMax = 32;
 
 /** The content of a data directory before a member starts. */
 export interface DataDirReport {
   /** Whether the directory already existed. */
   readonly existed: boolean;
-  /** Set if group or others have access: the mode found, as "755". */
+  /** The directory's mode in octal, such as "755", if its group or others have access. */
   readonly looseMode: string | undefined;
   /** Top-level entries not created by etcd, sorted, at most 32. */
   readonly foreignNames: readonly string[];
   /**
-   * "empty": no member. "member": one of the appliance. "upstream": one of upstream etcd (its key space is the bbolt
-   * file member/snap/db). "proxy": a directory of `--proxy` mode.
+   * What the directory contains: no member ("empty"), a member of the appliance ("member"), a member of upstream etcd
+   * with its bbolt file member/snap/db ("upstream"), or the state of `--proxy` mode ("proxy").
    */
   readonly holds: "empty" | "member" | "upstream" | "proxy";
   /** One line for the operator if the appliance cannot use the content as it is; otherwise undefined. */
@@ -34,7 +34,7 @@ export interface DataDirReport {
 
 async function detectContent(dataDir: string, applianceStore: string): Promise<DataDirReport["holds"]> {
   if (await isReplacementUnfinished(dataDir)) return "member";
-  // This rejects a link to a missing disk, which must not be taken for a new member.
+  // This throws for a link to a missing disk, which must not be mistaken for the empty directory of a new member.
   await listPinned(dataDir);
   if (await isOccupied(join(dataDir, "member"))) {
     if (await isOccupied(join(dataDir, applianceStore))) return "member";
@@ -59,7 +59,7 @@ export interface DataDirOptions {
  */
 export function prepareDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
   return withDataDirError(dataDir, options, async () => {
-    // A server that root starts may find the data of the service's account.
+    // A server that runs as root may be given a directory in which the service's account could have planted links.
     await rejectUntrustedLinks(dataDir, dataNames);
     const report = await contentReport(dataDir, options);
     if (report !== undefined) return report;
@@ -86,7 +86,7 @@ const missing: DataDirReport = {
   notice: undefined,
 };
 
-/** Undefined: the directory does not exist. */
+/** Returns undefined if the directory does not exist. */
 async function contentReport(dataDir: string, options: DataDirOptions): Promise<DataDirReport | undefined> {
   const found = await stat(dataDir).catch(() => undefined);
   if (found === undefined) return undefined;

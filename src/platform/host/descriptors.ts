@@ -25,7 +25,7 @@ export function divideDescriptors(free: number): DescriptorShares {
   return { client: free - reserve, metrics: Math.ceil(reserve * metricsShare) };
 }
 
-/** Infinity where there is no procfs. */
+/** Returns Infinity if there is no procfs. */
 function countFreeDescriptors(): number {
   try {
     const limit = parseLimit(readFileSync("/proc/self/limits", "latin1"), "Max open files");
@@ -38,11 +38,11 @@ function countFreeDescriptors(): number {
 export interface ConnectionLimiterDeps {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** undefined in a program without metrics. */
+  /** Programs without metrics omit this. */
   readonly metrics?: Pick<EtcdMetrics, "etcd_network_connections_refused_total">;
 }
 
-/** Refuses the connections of one kind of listener beyond a number. */
+/** Limits the number of open connections on one kind of listener. */
 export class ConnectionLimiter {
   readonly #listener: keyof DescriptorShares;
   readonly #connectionsMax: number;
@@ -59,12 +59,18 @@ export class ConnectionLimiter {
     this.#logLimiter = new LogRateLimiter(options.clock);
   }
 
-  /** Includes the connections of other threads: a socket that moves there is closed in this one. */
+  /**
+   * Also counts connections that have moved to I/O threads. Their sockets are closed in this thread, so `admit` no
+   * longer counts them.
+   */
   include(countMoved: () => number): void {
     this.#countMoved = countMoved;
   }
 
-  /** Takes the place of a connection for another use. @returns its release; undefined if there is no room */
+  /**
+   * Reserves one connection slot for a descriptor that has another use.
+   * @returns a function that releases the slot, or undefined if no slot is free
+   */
   borrow(): (() => void) | undefined {
     if (!this.#hasRoom) return undefined;
     this.#open++;

@@ -83,9 +83,9 @@ function isUnsupported(error: unknown): boolean {
 }
 
 /**
- * Descriptors of one file: a plain one; one with O_DSYNC, where a write returns once it is on the medium, which is
- * faster than a write and an fdatasync with two trips through Node's thread pool; and, for a bulk or uncached file,
- * one with O_DIRECT.
+ * An open file with up to three descriptors. Besides the ordinary one, durable writes use a descriptor with O_DSYNC,
+ * which needs one trip through Node's thread pool instead of two for write and fdatasync. Bulk and uncached files also
+ * have a descriptor with O_DIRECT.
  */
 class HostFile implements DiskFile {
   readonly #path: string;
@@ -101,8 +101,8 @@ class HostFile implements DiskFile {
   }
 
   /**
-   * Transfers whole pages past the page cache, if the file system supports it. Copying them into new cache pages
-   * costs three times the CPU time, and more on virtual machines, whose memory may have to come from the host.
+   * Enables direct I/O for whole pages, if the file system supports it. Copying them into the page cache costs three
+   * times the CPU time, and more on virtual machines, whose memory may have to come from the host.
    */
   async bypassCache(): Promise<void> {
     if (process.platform !== "linux") return;
@@ -116,7 +116,10 @@ class HostFile implements DiskFile {
     }
   }
 
-  /** Returns how many bytes were written: none if the file system rejects direct writes, or the alignment in memory. */
+  /**
+   * Writes the whole pages of `bytes` with direct I/O, and returns the number of bytes written. That is 0 if direct I/O
+   * is unavailable, or if the position or the buffer is not aligned.
+   */
   async #writePages(bytes: Buffer, position: number): Promise<number> {
     const length = bytes.length - (bytes.length % memoryPageBytes);
     const isWhole = position % memoryPageBytes === 0 && length > 0;
@@ -130,7 +133,7 @@ class HostFile implements DiskFile {
     }
   }
 
-  /** Through /proc a new descriptor refers to this very file, even if its name now belongs to another. */
+  /** Returns a path for reopening the file. The path in /proc stays valid even if the file is renamed or replaced. */
   #alias(): string {
     return process.platform === "linux" ? `/proc/self/fd/${this.#fd}` : this.#path;
   }
@@ -195,7 +198,7 @@ async function readDirectory(path: string): Promise<DiskEntry[]> {
 }
 
 interface HostDiskOptions {
-  /** Small reads of what the kernel has cached do not use the thread pool. @default false */
+  /** If true, small reads that hit the page cache bypass the thread pool. The default is false. */
   readonly hasCachedReads?: boolean;
 }
 

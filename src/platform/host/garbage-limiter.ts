@@ -6,9 +6,11 @@ import { adaptHeapHeadroom } from "./heap-headroom.ts";
 import { memoryLimitBytes } from "./memory.ts";
 
 interface Heap {
-  /** Objects and buffers, including those that are no longer used. */
+  /** Returns the size of all objects and buffers, including garbage. */
   usedBytes(): number;
-  /** A minor collection frees what was unused soon after its allocation, in 1 ms. A major one frees all, in 15 ms. */
+  /**
+   * A minor collection frees short-lived garbage and takes about 1 ms. A major one frees all garbage in about 15 ms.
+   */
   collect(type: "minor" | "major"): void;
   /** Returns free pages to the kernel. */
   trim(): void;
@@ -16,20 +18,24 @@ interface Heap {
 
 /** From this memory limit on, V8's own schedule is good enough, and has shorter pauses. */
 const ampleMemoryBytes = 1024 * 1024 * 1024;
-/** Growth that starts a collection, as shares of the memory limit. */
+/** A collection starts when memory use has grown by these fractions of the memory limit. */
 const minorShare = 1 / 32;
 const majorShare = 1 / 16;
 const pollMs = { min: 1, max: 20 };
 
+/** Forces a garbage collection whenever memory use has grown by a fixed fraction of the memory limit. */
 export class GarbageLimiter {
   readonly #heap: Heap;
   readonly #minorBytes: number;
   readonly #majorBytes: number;
-  /** The least use since the last collection, and since the last major one. V8's own collections lower them too. */
+  /**
+   * The lowest memory use since the last collection, and since the last major one. Growth is measured from these
+   * values, which V8's own collections lower too.
+   */
   #minorBase: number;
   #majorBase: number;
   #lastBytes: number;
-  /** The most use since the last trim. */
+  /** The highest memory use since the last trim. */
   #peakBytes = 0;
   #delayMs = pollMs.min;
 
@@ -40,7 +46,7 @@ export class GarbageLimiter {
     this.#minorBase = this.#majorBase = this.#lastBytes = heap.usedBytes();
   }
 
-  /** Collects if it is due. Returns the milliseconds until the next call: fewer while memory is allocated fast. */
+  /** Collects garbage if needed. Returns the delay until the next poll in ms, which is shorter while use grows fast. */
   poll(): number {
     const heap = this.#heap;
     let used = heap.usedBytes();
@@ -52,7 +58,7 @@ export class GarbageLimiter {
       used = this.#minorBase = heap.usedBytes();
       if (used - this.#majorBase > this.#majorBytes) used = this.collectAll();
     }
-    // V8's own collections free memory too, after which nothing may grow for a long time.
+    // Memory that V8's own collections have freed is trimmed here, because the next forced collection may be far off.
     if (this.#peakBytes - used > this.#majorBytes) {
       heap.trim();
       this.#peakBytes = used;
@@ -75,14 +81,17 @@ export class GarbageLimiter {
 let running: GarbageLimiter | undefined;
 
 /**
- * Frees what has become unused although nothing has grown since, such as the buffers of clients that have left. With
- * ample memory it does nothing, as the heap may then be too large to collect at once.
+ * Forces a full collection, for garbage that arises without any growth, such as the buffers of clients that have left.
+ * With ample memory it does nothing, because the heap may then be too large to collect in one pause.
  */
 export function collectGarbage(): void {
   running?.collectAll();
 }
 
-/** For a server, before it loads its data. With enough memory, it allows more garbage instead of less. */
+/**
+ * Adapts garbage collection to the memory limit. A server calls this before it loads its data. With little memory,
+ * collections become more frequent than V8's default, and with ample memory less frequent.
+ */
 export function limitGarbage(): void {
   const limitBytes = memoryLimitBytes();
   if (limitBytes >= ampleMemoryBytes) {
@@ -108,7 +117,10 @@ export function v8Heap(): Heap {
   };
 }
 
-/** Returns free pages to the kernel: glibc keeps those between used ones. Undefined without glibc or node:ffi. */
+/**
+ * Loads malloc_trim, which returns to the kernel the free pages that glibc keeps between used ones. Returns undefined
+ * without glibc or node:ffi.
+ */
 function mallocTrim(): (() => void) | undefined {
   try {
     const libc = process.getBuiltinModule("node:ffi").dlopen(null, {

@@ -4,10 +4,10 @@
 import { constants, type PerformanceNodeEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 
-/** V8 collects after 64 MB of new buffers anyway. */
+/** More headroom would not help, because V8 collects after 64 MB of new buffers anyway. */
 const headroomBytes = 64 << 20;
 const frequentMs = 10_000;
-/** A heap that grows fast gets a higher factor from V8 itself, so a large one is left alone. */
+/** Lower percentages, which result for large heaps, are not set. V8 itself picks a higher one if a heap grows fast. */
 const growthPercentMin = 50;
 
 /** The value for `--heap-growing-percent` after a full collection. 0 leaves the limit to V8. */

@@ -7,10 +7,10 @@ import { mkdir, readdir, rename, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { pathExists, syncDirectory } from "./names.ts";
 
-/** Segments, spare segments, and copies of damaged ones. */
+/** Matches WAL segments, spare segments, and copies of damaged segments. */
 const logFile = /\.(wal|tmp|broken)$/;
 
-/** Continues the replacement after a crash at any step. `aside`: the new name of the upstream WAL. */
+/** Continues the replacement after a crash at any step. The upstream WAL is moved to the subdirectory `aside`. */
 export async function putLogInPlace(walDir: string, aside: string): Promise<void> {
   const [imported, placing] = [join(walDir, "imported"), join(walDir, "placing")];
   if (await pathExists(imported)) {

@@ -62,7 +62,7 @@ function walDirMark(dataDir: string): string {
   return join(importedDir(dataDir), walDirMarkName);
 }
 
-/** `official-<time>`: the upstream member has already been renamed. */
+/** Returns the suffix `official-<time>` of the upstream member's directory, which has already been renamed. */
 async function findAsideName(dataDir: string): Promise<string> {
   const names = await readdir(dataDir);
   const kept = names.filter((name) => name.startsWith(`${asidePrefix}official-`)).sort();

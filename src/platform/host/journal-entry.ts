@@ -42,7 +42,7 @@ export interface MemberContext {
   readonly revision: number;
 }
 
-/** Fields of log lines that have a journal field, by etcd's names for them. */
+/** Maps the keys of log fields, as etcd names them, to journal fields. */
 const journalFieldByKey: Readonly<Record<string, string>> = {
   "local-member-id": "ETCD_MEMBER",
   "cluster-id": "ETCD_CLUSTER",
@@ -56,7 +56,7 @@ const journalFieldByKey: Readonly<Record<string, string>> = {
   stage: "ETCD_STAGE",
 };
 
-/** @param line - As written to other outputs. */
+/** @param line - The formatted line, as the other outputs receive it. */
 export function journalEntry(
   line: string,
   { level, caller, msg, fields }: LogEntry,
@@ -87,7 +87,7 @@ function isSimple(value: LogValue): boolean {
   return ["string", "number", "bigint"].includes(typeof value);
 }
 
-/** A line break would start another field. */
+/** Truncates a value and replaces its line breaks, which would otherwise start another field. */
 function oneLine(text: string, charsMax: number): string {
   return text.slice(0, charsMax).replace(/[\n\0]/g, " ");
 }

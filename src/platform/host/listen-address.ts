@@ -1,8 +1,8 @@
 import { formatHostPort, lookupOneAddress, parseHostPort } from "../address/index.ts";
 
 /**
- * The URL for `openListener` of an address that may have a name, as in `--listen-addr`.
- * @throws {Error} that names the setting, if the address is invalid or its name unknown
+ * Converts `host:port`, as in `--listen-addr`, to a URL for `openListener`. A host name is resolved to an IP address.
+ * @throws {Error} that names the setting, if the address is invalid or cannot be resolved
  */
 export async function resolveListenUrl(
   address: string,

@@ -18,7 +18,7 @@ export type ListenTarget =
       readonly kind: "tcp";
       readonly scheme: "http" | "https";
       readonly host: string;
-      /** 0: the system chooses a free one. */
+      /** With port 0, the system chooses a free port. */
       readonly port: number;
     }
   | { readonly kind: "unix"; readonly scheme: "unix" | "unixs"; readonly path: string };
@@ -56,9 +56,9 @@ export function parseListenUrl(url: string): ListenTarget {
 }
 
 export interface ListenOptions {
-  /** For messages: the setting that contains the URL, "--listen-client-urls". */
+  /** The setting that contains the URL, such as "--listen-client-urls", for use in error messages. */
   readonly setting: string;
-  /** Owns the socket from then on, including its "error" event. TCP_NODELAY is already set. */
+  /** Takes ownership of an accepted socket, and must handle its "error" event. TCP_NODELAY is already set. */
   readonly onConnection: (socket: Socket) => void;
   /** Closes connections beyond its limit before `onConnection` sees them. */
   readonly limiter?: ConnectionLimiter | undefined;
@@ -75,7 +75,7 @@ export interface ListenOptions {
 /** An open listener. Closing it only stops accepting; connections stay open until their owner closes them. */
 export interface Listener {
   readonly target: ListenTarget;
-  /** As given, with the real port instead of 0. */
+  /** The URL that was passed in, with port 0 replaced by the bound port. */
   readonly url: string;
   /** The bound port; 0 for a unix socket. */
   readonly port: number;
@@ -149,7 +149,7 @@ async function bind(server: Server, target: ListenTarget, reusePort: boolean): P
   }
 }
 
-/** Undoes `pauseOnConnect`. Unlike after `resume`, data is kept until the socket has a reader. */
+/** Undoes `pauseOnConnect`. Unlike `socket.resume`, this buffers incoming data until the socket has a reader. */
 export function startReading(socket: Socket): void {
   socket.readableFlowing = null;
   socket.read(0);
@@ -187,7 +187,7 @@ export async function openListener(url: string, options: ListenOptions): Promise
     url: target.kind === "unix" ? url : url.replace(/:\d+$/, `:${port}`),
     descriptor: (server as Server & { readonly _handle: { readonly fd: number } })._handle.fd,
     close: () => {
-      // Not the callback of `close`: it waits for all connections, which belong to others.
+      // The callback of `close` is not used, because it waits for all connections, which the listener does not own.
       server.close();
       return new Promise((resolve) => setImmediate(resolve));
     },

@@ -71,7 +71,7 @@ export class FileSink extends DescriptorSink {
     }
     super(path, fd, { droppedLine });
     const stats = fstatSync(fd);
-    // A device such as /dev/null must keep its name.
+    // Only regular files are rotated, because a device such as /dev/null must not be renamed.
     this.#rotation = stats.isFile() && !descriptorName.test(path) ? rotation : undefined;
     this.#bytes = stats.size;
   }

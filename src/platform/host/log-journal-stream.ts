@@ -22,7 +22,7 @@ export class JournalStreamSink implements LogSink {
   readonly #path: string;
   readonly #droppedLine: DroppedLine;
   #socket: Socket | undefined;
-  /** Dropped since the last report, and in total. */
+  /** The number of lines dropped since the last report. `#lostLines` is the total. */
   #dropped = 0;
   #lostLines = 0;
 
@@ -71,7 +71,7 @@ export class JournalStreamSink implements LogSink {
     });
   }
 
-  /** A connected socket accepts what fits at once; a dying process can do nothing more. */
+  /** Does nothing, because a connected socket has already passed on all that fits, and the rest cannot be awaited. */
   flushNow(): void {}
 
   async close(): Promise<void> {

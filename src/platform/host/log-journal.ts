@@ -1,5 +1,5 @@
-// Writes entries with fields to systemd's journal, by datagrams to /run/systemd/journal/socket. A journal that does not
-// keep up blocks nothing: entries wait here, and beyond a limit are only counted.
+// Sends structured entries to systemd's journal as datagrams. A slow journal does not block the process: entries are
+// queued here, and those beyond a limit are dropped and counted.
 import { fstatSync } from "node:fs";
 import { journalEntry, type LogEntry, type MemberContext } from "./journal-entry.ts";
 import { type DroppedLine, droppedMessage, type LogSink, pendingCharsMax } from "./log-sink.ts";
@@ -8,13 +8,13 @@ import type { DatagramSender } from "./unix-datagrams.ts";
 export const journalDatagramPath = "/run/systemd/journal/socket";
 /** Pause before a journal that accepted nothing is tried again, in milliseconds. */
 const retryMs = 10;
-/** Attempts of `flushNow`: a dying process waits at most half a second. */
+/** Limits the attempts of `flushNow`, so that an exiting process waits at most half a second. */
 const lastTriesMax = 50;
-/** Attempts of `flush`: two seconds. */
+/** Limits the attempts of `flush`, so that it waits about two seconds at most. */
 const flushTriesMax = 200;
 
 interface JournalSinkOptions {
-  /** As in --log-outputs. */
+  /** The name of the output, as written in --log-outputs. */
   readonly name: string;
   readonly sender: DatagramSender;
   readonly droppedLine: DroppedLine;
@@ -34,7 +34,7 @@ export class JournalSink implements LogSink {
   readonly #options: JournalSinkOptions;
   #pending: Buffer[] = [];
   #pendingBytes = 0;
-  /** Dropped since the last report, and in total. */
+  /** The number of lines dropped since the last report. `#lostLines` is the total. */
   #dropped = 0;
   #lostLines = 0;
   #retry: NodeJS.Timeout | undefined;
@@ -83,7 +83,7 @@ export class JournalSink implements LogSink {
     this.#retry = this.#sendPending() ? undefined : setTimeout(() => this.#tryAgain(), retryMs).unref();
   }
 
-  /** Whether nothing is waiting any more. */
+  /** Sends as many queued entries as the journal accepts. Returns true if the queue is empty afterwards. */
   #sendPending(): boolean {
     const { droppedLine, sender } = this.#options;
     let sent = 0;

@@ -14,7 +14,7 @@ const depthMax = 6;
 const arrayItemsMax = 256;
 
 export type LogFormat = "json" | "console";
-/** "panic" is for a failed invariant, before the process dies of it. */
+/** The level "panic" reports a failed invariant just before the process exits. */
 export type LineLevel = LogLevel | "panic";
 
 interface LogLine {

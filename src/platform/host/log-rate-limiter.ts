@@ -25,7 +25,10 @@ export class LogRateLimiter {
     this.#intervalMs = intervalMs;
   }
 
-  /** How many were suppressed since the last admitted one; undefined if this one must be suppressed too. */
+  /**
+   * Returns undefined if this warning must be suppressed. Otherwise it returns how many warnings about the subject were
+   * suppressed since the last one that was logged.
+   */
   admit(subject: string): number | undefined {
     const nowMs = this.#clock.monotonicMs();
     const known = this.#subjects.get(subject);

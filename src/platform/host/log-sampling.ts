@@ -2,9 +2,11 @@ import type { Clock } from "../base/index.ts";
 
 /** Number of equal messages per second written before sampling begins (etcd: 100). */
 const samplingInitial = 100;
-/** Then one in this many is written (etcd: 100). */
+/** Once sampling has begun, one in this many messages is written (etcd: 100). */
 const samplingThereafter = 100;
-/** Different messages counted per second; more of them restart the count, which only lets more lines through. */
+/**
+ * The limit on distinct messages counted per second. Reaching it resets the counts, which only lets more lines through.
+ */
 const messagesMax = 1_024;
 
 /** Limits a flood of equal messages: per second and message it passes 100, then every hundredth. */
@@ -17,7 +19,7 @@ export class LogSampling {
     this.#clock = clock;
   }
 
-  /** Whether this occurrence is to be written. `key` is level and message. */
+  /** Reports whether this occurrence should be logged. `key` consists of the level and the message. */
   admits(key: string): boolean {
     const second = Math.floor(this.#clock.monotonicMs() / 1_000);
     if (second !== this.#second || this.#counts.size >= messagesMax) {

@@ -1,7 +1,7 @@
 import { write, writeSync } from "node:fs";
 import { type LogEntry, priorities } from "./journal-entry.ts";
 
-/** Characters waiting for a slow output; beyond this, lines are dropped and counted. */
+/** The limit on characters that are queued for a slow output. Further lines are dropped and counted. */
 export const pendingCharsMax = 1_048_576;
 /** How long `flush` waits for an output that does not accept its lines, in milliseconds. */
 const flushMsMax = 2_000;
@@ -12,7 +12,7 @@ const fullPipeRetriesMax = 50;
 
 /** An output for lines. Nothing here blocks the event loop for a disk or a pipe, except `flushNow`. */
 export interface LogSink {
-  /** As in --log-outputs. */
+  /** The name of the output, as written in --log-outputs. */
   readonly name: string;
   /** Number of lines dropped since the start. */
   readonly lostLines: number;
@@ -31,10 +31,9 @@ export const droppedMessage = "dropped log lines of a slow or failing output";
 /** Creates the line that reports how many were dropped. */
 export type DroppedLine = (output: string, count: number) => string;
 
-/** Options for opening an output. */
 export interface OutputOptions {
   readonly droppedLine: DroppedLine;
-  /** The setting that contains it, for error messages: `--log-outputs`. */
+  /** The setting that names the output, such as `--log-outputs`, for use in error messages. */
   readonly setting: string;
 }
 
@@ -55,7 +54,7 @@ export class DescriptorSink implements LogSink {
   readonly #hasPriorities: boolean;
   #pending: string[] = [];
   #pendingChars = 0;
-  /** Dropped since the last report, and in total. */
+  /** The number of lines dropped since the last report. `#lostLines` is the total. */
   #dropped = 0;
   #lostLines = 0;
   #state: "idle" | "scheduled" | "writing" = "idle";

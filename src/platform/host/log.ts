@@ -14,7 +14,7 @@ import { openDatagrams } from "./unix-datagrams.ts";
 const logThresholds = ["debug", "info", "warn", "error", "dpanic", "panic", "fatal"] as const;
 type LogThreshold = (typeof logThresholds)[number];
 
-/** The port, plus methods that only the entry point uses: the last messages of a dying process. */
+/** A `Logger` with two more levels, which the entry point uses for the last messages before the process exits. */
 interface ProcessLogger extends Logger {
   /** A bug in the appliance. Logging it does not exit the process; the caller does. */
   panic(msg: string, fields?: LogFields): void;
@@ -30,7 +30,7 @@ export interface LogOptions {
   readonly outputs?: readonly string[];
   /** Default "json". */
   readonly format?: LogFormat;
-  /** For the outputs that are regular files. */
+  /** Rotation applies only to outputs that are regular files. */
   readonly rotation?: LogRotation;
   /** $JOURNAL_STREAM: which descriptor systemd has connected to its journal. */
   readonly journalStream?: string | undefined;
@@ -44,7 +44,7 @@ const standardDescriptors: Readonly<Record<string, number>> = {
   default: 2,
   stderr: 2,
   stdout: 1,
-  // These cannot be opened if they are sockets, as under systemd.
+  // These paths are mapped to descriptors because they cannot be opened if they are sockets, as under systemd.
   "/dev/stderr": 2,
   "/dev/stdout": 1,
 };
@@ -74,9 +74,10 @@ export class Log {
   }
 
   /**
-   * Opens an output for other lines, without sampling or levels. If the log has the same output, both share it, so that
-   * their lines are not torn. It is closed with the log.
-   * @param setting - the setting that contains it, for error messages @throws {Error} if it cannot be opened
+   * Opens an output for lines that are not part of this log, without sampling or levels. If the log writes to the same
+   * output, the sink is shared, so that partial lines cannot interleave. The sink is closed with the log.
+   * @param setting - the setting that names the output, for error messages
+   * @throws {Error} if the output cannot be opened
    */
   openOutput(output: string, setting: string): LogSink {
     const isSame = ({ name }: LogSink): boolean =>
@@ -88,7 +89,7 @@ export class Log {
     return opened;
   }
 
-  /** `caller` is where lines come from: `directory/file.ts`. Cheap enough for one per file, not for one per request. */
+  /** Creates a logger whose lines name `caller`, as in `directory/file.ts`. Create one per file, not per request. */
   logger(caller: string): ProcessLogger {
     const write = (level: LineLevel) => (msg: string, fields?: LogFields) =>
       this.#write(level, { caller, msg, fields });
@@ -121,7 +122,7 @@ export class Log {
     await Promise.all([...this.#sinks, ...this.#others].map((sink) => sink.flush()));
   }
 
-  /** For a process that exits in this iteration of the event loop. */
+  /** Writes the pending lines synchronously, for a process that exits in this iteration of the event loop. */
   flushNow(): void {
     for (const sink of [...this.#sinks, ...this.#others]) sink.flushNow();
   }

@@ -1,12 +1,12 @@
-// Any directory of a member may be a mount point or a symbolic link. Such a directory is pinned: renaming it would
-// fail, or would leave its successor on another disk. So only its content is ever replaced.
+// Any directory of a member may be a mount point or a symbolic link. Such a directory is called pinned. Renaming it
+// would fail, or would put the directory that replaces it on another disk, so only its content is ever replaced.
 import { lstat, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { memberPaths } from "./member-paths.ts";
 import { pathExists } from "./names.ts";
 
 const reservedName = /^(lost\+found|\..*|etcd-incoming|(restored|imported)(\..*)?)$/;
-/** Data that a restore, an import or a rejoining member has replaced. */
+/** Matches the directories that keep the old data after a restore, an import or a rejoin. */
 export const keptName = /^(before|official|removed)-\d/;
 
 /** Whether an entry of a pinned directory belongs to the file system, or is earlier or future data of the member. */
@@ -23,7 +23,7 @@ export async function isPinned(path: string): Promise<boolean> {
     throw new Error(`${path} is a link to ${await readlink(path)}, which does not exist: mount its disk, or create it`);
   }
   if (!found.isDirectory()) return false;
-  // A bind mount may have the device of its parent.
+  // A bind mount may have the same device number as its parent, so the mount table is checked too.
   return found.dev !== (await stat(dirname(path))).dev || (await listMountPoints()).includes(await realpath(path));
 }
 
@@ -33,7 +33,10 @@ async function listMountPoints(): Promise<string[]> {
   return table.split("\n").map((line) => (line.split(" ")[4] ?? "").replace(/\\([0-7]{3})/g, decode));
 }
 
-/** The pinned ones among `member` and its directories. @throws like `isPinned` */
+/**
+ * Returns the pinned directories among `member` and its subdirectories.
+ * @throws {Error} for a link without a target
+ */
 export async function listPinned(dataDir: string): Promise<string[]> {
   const { wal, snap, store } = memberPaths(dataDir);
   const pinned: string[] = [];
@@ -41,21 +44,23 @@ export async function listPinned(dataDir: string): Promise<string[]> {
   return pinned;
 }
 
-/** Where to build or copy a store: on the disk that the operator has chosen for it. */
+/**
+ * Returns the directory in which to build or copy a store, so that it is on the disk that the operator chose for it.
+ */
 export async function findStoreDisk(dataDir: string): Promise<string> {
   const { store } = memberPaths(dataDir);
   for (const path of [store, dirname(store)]) if (await isPinned(path)) return path;
   return dataDir;
 }
 
-/** Whether the path exists, and is more than an empty disk or the way to one. */
+/** Reports whether the path exists and is neither an empty pinned directory nor just a parent of such directories. */
 export async function isOccupied(path: string): Promise<boolean> {
   return (await pathExists(path)) && (await classify(path)) !== "empty disk";
 }
 
 async function classify(path: string): Promise<"data" | "empty disk" | "empty directory"> {
   let isDisk = await isPinned(path);
-  // A running member may have removed it meanwhile.
+  // `stat` can fail because a running member may have removed the entry in the meantime.
   if (!(await stat(path).catch(() => undefined))?.isDirectory()) return "data";
   for (const name of await readdir(path)) {
     const kind = isReservedName(name) ? "empty disk" : await classify(join(path, name));

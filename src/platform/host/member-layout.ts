@@ -18,16 +18,20 @@ export interface MemberLocation {
 const memberParts = ["wal-dir", "wal", "snap", "store", "member"] as const;
 export type MemberPart = (typeof memberParts)[number];
 
-/** Segments, spare segments and damaged ones. A WAL directory may be shared with other files. */
+/** Matches WAL segments, including spare and damaged ones. A WAL directory may contain unrelated files too. */
 const walFile = /\.wal(\.broken|\.damaged)?$|^\d\.tmp$/;
 
-/** The absolute `--wal-dir`, or "" if that is the default. */
+/** Returns the absolute path of `--wal-dir`, or "" if the WAL is in its default location. */
 export function separateWalDir({ dataDir, walDir }: MemberLocation): string {
   return walDir === "" || resolve(walDir) === resolve(memberPaths(dataDir).wal) ? "" : resolve(walDir);
 }
 
+/**
+ * Knows which of a member's directories must stay in place, and moves labelled versions of the data into and out of
+ * them. A move can take several renames, so replace-member.ts keeps a journal to complete it after a crash.
+ */
 export class MemberLayout {
-  /** What stays in place. */
+  /** The parts whose directories stay in place, so that only their entries are moved. */
   readonly parts: readonly MemberPart[];
   readonly #dataDir: string;
   readonly #member: string;
@@ -54,7 +58,7 @@ export class MemberLayout {
     return this.parts.map((part) => this.#pathOf(part)).reverse();
   }
 
-  /** The existing directories of a version, that of `member` first. */
+  /** Lists the existing directories of a version, starting with the one that corresponds to `member`. */
   async list(label: string): Promise<string[]> {
     const paths = [`${this.#member}.${label}`, ...this.directories.map((path) => join(path, label))];
     const found = await Promise.all(paths.map(pathExists));
@@ -80,7 +84,7 @@ export class MemberLayout {
     await syncDirectory(this.#dataDir);
   }
 
-  /** Makes the data in use this version. It can be repeated after a crash. */
+  /** Moves the data in use aside, into the version `label`. It is safe to repeat this after a crash. */
   async moveOut(label: string): Promise<void> {
     await this.#renameMember(this.#member, `${this.#member}.${label}`);
     for (const part of this.parts) {
@@ -89,7 +93,7 @@ export class MemberLayout {
     }
   }
 
-  /** Puts this version to use. It can be repeated after a crash. */
+  /** Moves the version `label` into place as the data in use. It is safe to repeat this after a crash. */
   async moveIn(label: string): Promise<void> {
     for (const to of this.directories) {
       const from = join(to, label);
@@ -98,7 +102,7 @@ export class MemberLayout {
     await this.#renameMember(`${this.#member}.${label}`, this.#member);
   }
 
-  /** Removes the directories for kept data that have received none. */
+  /** Removes the directories that were created to keep old data but have stayed empty. */
   async prune(): Promise<void> {
     for (const directory of this.directories) {
       const names = (await pathExists(directory)) ? await readdir(directory) : [];

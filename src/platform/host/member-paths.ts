@@ -1,6 +1,5 @@
 import { join } from "node:path";
 
-/** Paths of the parts of a member. */
 export interface MemberPaths {
   readonly wal: string;
   readonly snap: string;

@@ -11,7 +11,8 @@ const anonymousShareMax = 0.75;
 const heapShareMax = 0.7;
 
 /**
- * By how many bytes the process is too large; negative if it has room. Mapped files do not count: they can be evicted.
+ * Returns the bytes by which the process exceeds its memory target, or a negative number if it has room. Mapped files
+ * are not counted, because the kernel can evict them.
  */
 export function readExcessBytes(): number {
   const { used_heap_size: heapBytes, heap_size_limit: heapBytesMax } = getHeapStatistics();
@@ -21,7 +22,7 @@ export function readExcessBytes(): number {
   );
 }
 
-/** 0 without procfs, or without a free descriptor. */
+/** Returns 0 if there is no procfs, or no free descriptor to read it with. */
 function readAnonymousBytes(): number {
   try {
     return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync("/proc/self/status", "latin1"))?.[1] ?? 0);
@@ -30,14 +31,16 @@ function readAnonymousBytes(): number {
   }
 }
 
-/** Moves the budget by one step. Steps are small, as freed memory shows only after the next garbage collection. */
+/**
+ * Shrinks or grows the budget by one step. Steps are small because freed memory only shows after a garbage collection.
+ */
 export function followPressure(
   budget: Pick<MemoryBudget, "fullBytes" | "bytesMax" | "usedBytes" | "resize">,
   { excessBytes, bytesMin }: { readonly excessBytes: number; readonly bytesMin: number },
 ): void {
   const { fullBytes, bytesMax, usedBytes } = budget;
   if (excessBytes > 0) {
-    // A budget that is mostly unused has no effect until it comes near the use.
+    // Lowering a mostly unused budget would have no effect, so it is first cut to twice the bytes in use.
     const lowered = Math.min(bytesMax, 2 * usedBytes) - Math.min(excessBytes, bytesMax / 4);
     budget.resize(Math.floor(Math.max(bytesMin, fullBytes / 8, lowered)));
   } else if (bytesMax < fullBytes) budget.resize(Math.ceil(bytesMax + Math.min(fullBytes / 32, -excessBytes / 4)));

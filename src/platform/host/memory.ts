@@ -9,7 +9,7 @@ interface MemorySources {
   readonly machineBytes: number;
   /** `process.constrainedMemory()`: the lowest of the resource limits and of the own cgroup's hard and soft limits. */
   readonly constrainedBytes: number;
-  /** undefined if the file cannot be read. */
+  /** Returns undefined if the file cannot be read. */
   read(path: string): string | undefined;
 }
 
@@ -42,7 +42,7 @@ export function findMemoryLimit({ machineBytes, constrainedBytes, read }: Memory
   if (v1Path !== undefined) {
     limits.push(...readAll("memory.stat").map((stat) => Number(/^hierarchical_memory_limit (\d+)/m.exec(stat)?.[1])));
   }
-  // A soft limit only slows the process down.
+  // `constrainedBytes` is ignored if it equals a soft limit, because exceeding that only slows the process down.
   if (!readAll(soft).map(Number).includes(constrainedBytes)) limits.push(constrainedBytes);
   return Math.min(machineBytes, ...limits.filter((bytes) => bytes > 0));
 }

@@ -11,14 +11,17 @@ export interface MovedPeer {
   readonly via?: readonly string[];
 }
 
-/** By member ID in hex. */
+/** The keys are member IDs in hexadecimal. */
 export type MovedPeers = Readonly<Record<string, MovedPeer>>;
 
 export function movedPeersPath(dataDir: string): string {
   return join(dataDir, "member", "MOVED");
 }
 
-/** Undefined if no machine has moved. @throws {Error} for a damaged file, or the system's error */
+/**
+ * Undefined if no machine has moved.
+ * @throws {Error} for a damaged file, or the system's error
+ */
 export async function readMovedPeers(dataDir: string): Promise<MovedPeers | undefined> {
   const path = movedPeersPath(dataDir);
   const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {

@@ -17,7 +17,7 @@ export async function pathExists(path: string): Promise<boolean> {
   }
 }
 
-/** Makes the names in the directory durable. */
+/** Calls fsync on a directory, so that changes to its entries are durable. */
 export async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
   try {
@@ -28,8 +28,8 @@ export async function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes the names on a path durable, up to the root. This includes existing directories: the process that created them
- * a moment ago may have been killed before it synced them.
+ * Syncs every parent directory in the path. This includes directories that already existed, because the process that
+ * created them may have been killed before it synced them.
  */
 export async function makeNamesDurable(disk: Pick<Disk, "syncDirectory">, path: string): Promise<void> {
   for (let name = path; dirname(name) !== name; name = dirname(name)) {
@@ -58,8 +58,8 @@ function isForeign(error: unknown): boolean {
 }
 
 /**
- * Some file systems, mostly network ones, cannot sync a directory, so there is nothing to wait for. A backup there is
- * better than none. A member's WAL does not get this far: it fails if any sync does.
+ * Some file systems, mostly network ones, cannot sync a directory. That error is ignored, because an unsynced backup is
+ * better than none. This does not weaken a member's WAL, which fails if any of its own syncs fails.
  */
 function isUnsyncable(error: unknown): boolean {
   const code = readErrorCode(error);

@@ -19,8 +19,8 @@ interface HandOver {
 
 /**
  * Makes the account the owner of the entries that match `names`, and of the directory unless it has other entries. It
- * works on open descriptors, so a link is never followed. Call it before locking a file in there: closing another
- * descriptor releases the lock.
+ * works on open descriptors, so it never follows a link inside the directory. Call it before locking a file there,
+ * because closing any descriptor of a file releases the process's lock on it.
  * @returns whether the directory itself was handed over
  * @throws {UntrustedLinkError} or the system's error
  */
@@ -44,7 +44,7 @@ async function giveTree(parent: FileHandle, name: string, account: Account): Pro
   const isNeeded = found?.isDirectory() || (found?.isFile() && found.uid !== account.uid);
   if (!isNeeded) return;
   const entry = await openEntry(parent, name).catch((error: NodeJS.ErrnoException) => {
-    // A running member may have removed it.
+    // A running member may have removed the entry in the meantime.
     if (error.code !== "ENOENT") throw error;
   });
   if (entry === undefined) return;
@@ -63,16 +63,16 @@ async function give(file: FileHandle, { uid, gids }: Account): Promise<void> {
   if ((await file.stat()).uid !== uid) await file.chown(uid, gids[0]!);
 }
 
-/** Otherwise every user can create a hard link to any file. */
+/** Without fs.protected_hardlinks, a user could hard-link any file into the directory and be made its owner. */
 async function areHardLinksProtected(): Promise<boolean> {
   const setting = await readFile("/proc/sys/fs/protected_hardlinks", "latin1").catch(() => "");
   return setting.trim() === "1";
 }
 
 /**
- * Runs `work`, which fills these directories, as the account that one of them belongs to (see `findOwner`). Before
- * that, root hands the others over, and creates those that the account cannot create. They are removed again if `work`
- * fails and leaves them empty.
+ * Runs `work`, which fills these directories, as the account that owns one of them (see `findOwner`). Root first
+ * creates the directories that the account cannot create, and hands all existing ones over to it. The directories that
+ * root created are removed again if `work` fails and leaves them empty.
  */
 export async function fillAsOwner<T>(paths: readonly string[], work: () => Promise<T>): Promise<T> {
   let account: Account | undefined;
@@ -104,7 +104,8 @@ async function mayCreate(account: Account, path: string): Promise<boolean> {
 }
 
 /**
- * Removes a tree, if it exists: its content as its owner, who may lack the permission to remove the directory itself.
+ * Removes a tree if it exists. The content is removed as the directory's owner. The directory itself is removed in a
+ * second step, because its owner may lack the permission for that.
  */
 export async function removeAsOwner(path: string): Promise<void> {
   const options = { recursive: true, force: true };

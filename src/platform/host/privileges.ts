@@ -10,10 +10,11 @@ import { isRoot, type PathEntry, rejectUntrustedLinks, resolveTrusted } from "./
 let acting: { readonly account: Account; readonly restore: () => void; calls: number } | undefined;
 
 /**
- * The account to use a directory as: the service's account if it can change a directory on the path, otherwise the
- * directory's owner. A directory of root may have to be handed over first: see `handOver`.
- * Undefined if this process is not root, or stays root: only root is involved, or the account cannot reach or create
- * the directory.
+ * Returns the account that root should switch to before it uses a directory. That is the service's account if it can
+ * change a directory on the path, and otherwise the directory's owner. A directory that root owns may have to be handed
+ * over first (see `handOver`). Within `actAs`, the result is the current account.
+ * @returns undefined if the process is not root, if only root controls the path, or if the account cannot reach or
+ *   create the directory
  * @throws {UntrustedLinkError}
  */
 export async function findOwner(directory: string): Promise<Account | undefined> {
@@ -24,8 +25,8 @@ export async function findOwner(directory: string): Promise<Account | undefined>
   const { stats } = target;
   const owner = (await findServiceIn(entries)) ?? (stats.uid === 0 ? undefined : await findAccountById(stats));
   if (owner === undefined) return undefined;
-  // A directory that the owner has made inaccessible itself does not count: it must not get root to do the work that
-  // way.
+  // The owner's own directories always count as reachable. Otherwise it could remove its own access in order to have
+  // the work done with root's privileges.
   const isReachable = entries.every(
     (entry) =>
       entry === target ||
@@ -34,14 +35,15 @@ export async function findOwner(directory: string): Promise<Account | undefined>
       hasPermission(owner, entry.stats, "enter"),
   );
   if (isReachable && canSwitchTo(owner)) return owner;
-  // Such as the volume of a container, seen from its host.
+  // The process has to stay root, for example for a container's volume that is accessed from the host.
   await rejectUntrustedLinks(directory);
   return undefined;
 }
 
 /**
- * The account to create, rename or remove a name as. These calls do not follow the last name, so only the service's
- * account matters: what root creates in the directory of another user stays root's.
+ * Returns the account that root should switch to before it creates, renames or removes `path`. These system calls do
+ * not follow a link in the last component, so only the service's account matters. What root creates in the directory of
+ * another user remains owned by root.
  * @throws {UntrustedLinkError}
  */
 export async function findOwnerOfName(path: string): Promise<Account | undefined> {
@@ -54,12 +56,16 @@ async function findCreator(entries: readonly PathEntry[]): Promise<Account | und
   const service = await findServiceIn(entries);
   const last = entries.findLast(({ stats }) => stats.isDirectory());
   if (service === undefined || last === undefined) return undefined;
-  // It can change the mode of its own directory, and must not get root to do the work that way.
+  // The service's own directory always counts as writable. Otherwise the account could change the mode in order to have
+  // the work done with root's privileges.
   const mayWrite = last.stats.uid === service.uid || hasPermission(service, last.stats, "write");
   return mayWrite && canSwitchTo(service) ? service : undefined;
 }
 
-/** A directory that everybody may write to is not the service's. */
+/**
+ * Returns the service's account if it owns a directory on the path, or can write to one through its group. It is not
+ * enough that a directory is world-writable.
+ */
 async function findServiceIn(entries: readonly PathEntry[]): Promise<Account | undefined> {
   const service = await resolveAccount({ isService: true });
   if (service.uid === 0) return undefined;
@@ -71,7 +77,7 @@ async function findServiceIn(entries: readonly PathEntry[]): Promise<Account | u
   return undefined;
 }
 
-/** Root in a container may lack the capability, or the account may not exist in its user namespace. */
+/** Switching can fail in a container, where root may lack the capability or the user namespace may lack the account. */
 function canSwitchTo(account: Account): boolean {
   try {
     switchTo(account)();
@@ -82,9 +88,9 @@ function canSwitchTo(account: Account): boolean {
 }
 
 /**
- * Runs `work` with the permissions of the account; unchanged if it is undefined. This affects all threads, so nothing
- * that needs root may run meanwhile, and code has to be loaded before. `work` must not start programs: their real user
- * would be root.
+ * Runs `work` with the permissions of `account`, or with the current ones if it is undefined. The switch affects all
+ * threads, so nothing that needs root may run meanwhile, and all code has to be loaded beforehand. `work` must not
+ * start programs, because their real user would be root.
  */
 export async function actAs<T>(account: Account | undefined, work: () => Promise<T>): Promise<T> {
   if (account === undefined) return work();

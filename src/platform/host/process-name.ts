@@ -1,6 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 
-/** `ps`, `top` and `pidof` would know the process as Node. The single executable already has the name of its file. */
+/**
+ * Sets the process name, which `ps`, `top` and `pidof` would otherwise see as Node's. The single executable does not
+ * need this, because it is named after its file.
+ */
 export async function nameProcess(name: string): Promise<void> {
   if (process.getBuiltinModule("node:sea").isSea()) return;
   try {

@@ -41,7 +41,7 @@ export interface NetworkBytes {
   readonly sent: number;
 }
 
-/** 0 where the counters are missing. */
+/** Parses /proc/self/net/netstat. A missing counter is reported as 0. */
 export function parseNetstat(netstat: string): NetworkBytes {
   const [names = [], values = []] = netstat
     .split("\n")
@@ -56,7 +56,10 @@ export async function readNetworkBytes(): Promise<NetworkBytes> {
   return parseNetstat(await readFile("/proc/self/net/netstat", "utf8").catch(() => ""));
 }
 
-/** Reads procfs off the event loop. @throws {Error} Where there is no procfs. */
+/**
+ * Reads procfs off the event loop.
+ * @throws {Error} Where there is no procfs.
+ */
 export async function readProcessStats(): Promise<ProcessStats> {
   const [stat, limits, descriptors] = await Promise.all([
     readFile("/proc/self/stat", "utf8"),

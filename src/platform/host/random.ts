@@ -1,7 +1,7 @@
 import { randomBytes, randomInt } from "node:crypto";
 import { assert, type Random } from "../base/index.ts";
 
-/** Numbers from the kernel's generator: suitable for tokens and identifiers as well as for election timeouts. */
+/** Cryptographically secure random numbers, suitable for tokens and identifiers as well as for election timeouts. */
 export class RealRandom implements Random {
   /** `bound` is an integer from 1 to 2^48 - 1. */
   below(bound: number): number {

@@ -1,17 +1,21 @@
-// `member/RECOVER`: `etcdctl cluster recover` asks for one start as the only member.
+// `etcdctl cluster recover` writes the marker file `member/RECOVER` to make the next start form a one-member cluster:
 //
 //   {"lastTerm":4,"lastIndex":48230,"expiresAtMs":1700000000000}
 //
-// The start renames it to RECOVERING before it changes the WAL, and deletes that before it contacts other members.
+// The starting member renames the marker to RECOVERING before it changes the WAL, and deletes it before it contacts
+// other members.
 import { readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Disk, Logger } from "../base/index.ts";
 
 export interface RecoveryMarker {
-  /** The end of the member's log without a quorum. Any later leader appends an entry, which voids the marker. */
+  /**
+   * The last entry of the member's log when the marker was written. If the cluster regains a quorum, the new leader
+   * appends an entry, which invalidates the marker.
+   */
   readonly lastTerm: number;
   readonly lastIndex: number;
-  /** For a member that stays down while the others return. */
+  /** The marker also expires, because the log does not change if this member stays down while the others recover. */
   readonly expiresAtMs: number;
 }
 
@@ -48,7 +52,7 @@ export class RequestedRecovery {
     const isAtEnd = (marker: StoredMarker): boolean =>
       marker !== "damaged" && marker.lastTerm === log.lastTerm && marker.lastIndex === log.lastIndex;
     const claimed = await readMarker(this.#claimed);
-    // Only the interrupted start can have changed the log.
+    // If the log has changed since the marker was claimed, an interrupted recovery changed it and must be completed.
     if (claimed !== undefined && !isAtEnd(claimed)) return true;
     const requested = await readMarker(this.#requested);
     const marker = requested ?? claimed;
@@ -66,7 +70,7 @@ export class RequestedRecovery {
     return true;
   }
 
-  /** To be called when the changes are durable in the WAL. */
+  /** Deletes the marker. Call this once the recovery's changes are durable in the WAL. */
   async finish(): Promise<void> {
     for (const path of [this.#requested, this.#claimed]) await rm(path, { force: true });
     await this.#deps.disk.syncDirectory(this.#directory);

@@ -21,7 +21,10 @@ export async function checkRemains(path: string): Promise<void> {
   throw new Error(`Cannot use ${path} as a temporary directory: etcd did not create ${foreign}; move it elsewhere`);
 }
 
-/** Removes an unfinished data or WAL directory, if it exists. @throws like `checkRemains`, with nothing removed */
+/**
+ * Removes an unfinished data or WAL directory, if it exists.
+ * @throws like `checkRemains`, with nothing removed
+ */
 export async function removeRemains(path: string): Promise<void> {
   await checkRemains(path);
   await rm(path, { recursive: true, force: true });

@@ -11,18 +11,24 @@ import { replaceFile } from "./staged-file.ts";
 const incoming = "etcd-incoming";
 const labelPattern = /^[\w-]+$/;
 
-/** Root may read a journal that the service's account has written, so no path is taken from it. */
+/**
+ * The content of REPLACING. Root may read a journal that the service's account has written, so a path in it is only
+ * compared with the settings and never opened.
+ */
 interface Journal {
   readonly parts: readonly MemberPart[];
   readonly walDir: string;
-  /** The label that the data in use gets; absent once all of it has been moved. */
+  /** The label under which the old data is kept. It is removed from the journal once all old data has been moved. */
   readonly keep?: string;
-  /** The label of the data to use; absent once all of it is in use. */
+  /** The label of the data to put in use. It is removed from the journal once all of that data is in place. */
   readonly use?: string;
 }
 
 interface ReplaceOptions {
-  /** A complete data directory in `findStoreDisk`, with its WAL inside. It is consumed. Undefined: no new data. */
+  /**
+   * The new data, as a complete data directory with its WAL, below the directory that `findStoreDisk` returns. Its
+   * content is moved and the directory is removed. If it is undefined, the member is left without data.
+   */
   readonly built: string | undefined;
   /** The old data is kept under this label, with a number appended if it is taken. */
   readonly label: `${"before" | "official" | "removed"}-${string}`;
@@ -37,7 +43,10 @@ export interface ReplacedMember {
   putBack(): Promise<void>;
 }
 
-/** @throws the system's error, with the old data in use unless `isReplacementUnfinished` */
+/**
+ * Moves the member's data aside and puts `options.built` in its place.
+ * @throws the system's error. The old data is then still in use, unless `isReplacementUnfinished` returns true.
+ */
 export async function replaceMember(location: MemberLocation, options: ReplaceOptions): Promise<ReplacedMember> {
   const { built, label } = options;
   await resumeReplacement(location);

@@ -60,22 +60,22 @@ export class SystemdNotify {
     if (isForUs && watchdogMs > 0) this.watchdogMs = watchdogMs;
   }
 
-  /** Clients can be served now: `systemctl start` of a Type=notify unit returns. */
+  /** Reports that clients can be served, which makes `systemctl start` return for a Type=notify unit. */
   ready(status: string): void {
     this.#send(["READY=1", statusLine(status)]);
   }
 
-  /** Sets the line in `systemctl status`; ignored once the stop has begun, whose line stays. */
+  /** Sets the line shown by `systemctl status`. It is ignored after `stopping`, so that the shutdown stays visible. */
   status(text: string): void {
     if (!this.#isStopping) this.#send([statusLine(text)]);
   }
 
-  /** Like `status`, during a start that makes progress: systemd waits at least this much longer for it. */
+  /** Sets the status line during a slow start, and makes systemd wait at least `extendMs` from now for the start. */
   progress(text: string, extendMs: number): void {
     if (!this.#isStopping) this.#send([statusLine(text), `EXTEND_TIMEOUT_USEC=${extendMs * 1_000}`]);
   }
 
-  /** The stop has begun. Pings continue, so that a stop that hangs is killed. */
+  /** Reports that the shutdown has begun. The watchdog stays active, so that systemd kills a shutdown that hangs. */
   stopping(status: string): void {
     this.#isStopping = true;
     this.#send(["STOPPING=1", statusLine(status)]);

@@ -5,9 +5,9 @@ const stopSignals = ["SIGTERM", "SIGINT"] as const;
 export type StopSignal = (typeof stopSignals)[number];
 
 export interface StopHandlers {
-  /** The first signal: stop gracefully, then call `exitWithSignal(signal)`. */
+  /** Called for the first signal. It should shut down gracefully and then call `exitWithSignal(signal)`. */
   readonly graceful: (signal: StopSignal) => void;
-  /** A second signal while stopping: the last chance to log; the signal kills the process when this returns. */
+  /** Called for a second signal during the shutdown, as the last chance to log. The process is killed afterwards. */
   readonly forced: (signal: StopSignal) => void;
 }
 

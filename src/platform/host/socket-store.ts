@@ -38,7 +38,7 @@ export class SocketStore {
     }
     for (const [index, name] of names.entries()) {
       if (!name.startsWith(namePrefix)) continue;
-      // A process that has executed itself again has lost them.
+      // If the process has re-executed itself, the inherited descriptors are closed although they are still listed.
       if (isSocket(firstDescriptor + index)) this.#inherited.set(name, firstDescriptor + index);
       else this.#send(`FDSTOREREMOVE=1\nFDNAME=${name}`);
     }
@@ -48,10 +48,13 @@ export class SocketStore {
     return this.#library !== undefined;
   }
 
-  /** Takes over or opens these listeners, and releases all others. @throws like `openListener` */
+  /**
+   * Takes over or opens these listeners, and releases all others.
+   * @throws like `openListener`
+   */
   async listen(wanted: readonly WantedListener[]): Promise<Listener[]> {
     const descriptors = wanted.map((one) => this.#take(one));
-    // An old address may overlap a new one.
+    // Unused sockets are released first, because an old address may overlap one that is about to be bound.
     this.releaseUnused();
     const listeners: Listener[] = [];
     for (const [index, one] of wanted.entries()) {
@@ -64,7 +67,7 @@ export class SocketStore {
   /** Frees the addresses of the previous process. */
   releaseUnused(): void {
     for (const [name, descriptor] of this.#inherited) {
-      // systemd closes its copy some time later, but this stops the listening at once.
+      // systemd closes its copy of the descriptor only later. shutdown(2) stops the socket from listening immediately.
       this.#library!.functions.shutdown(descriptor, shutBoth);
       closeSync(descriptor);
       this.#send(`FDSTOREREMOVE=1\nFDNAME=${name}`);
@@ -85,7 +88,8 @@ export class SocketStore {
     if (target.kind === "tcp" && target.port === 0) return listener;
     this.#send(`FDSTORE=1\nFDNAME=${formatName(wanted)}`, listener.descriptor);
     if (target.kind === "tcp") return listener;
-    // Node removes the file when it closes a socket that it has bound, but not that of a descriptor it was given.
+    // The socket file must outlive this process. Node removes the file when it closes a socket that it has bound, but
+    // not if it was given a descriptor. So the listener is reopened on a duplicate, while a hard link saves the file.
     const descriptor = this.#library!.functions.fcntl(listener.descriptor, duplicateCommand, firstDescriptor);
     const spare = `${target.path}.${namePrefix}link`;
     rmSync(spare, { force: true });
@@ -102,7 +106,10 @@ export class SocketStore {
   }
 }
 
-/** A name must not have a colon. It omits the scheme, because TLS does not change the socket. */
+/**
+ * Returns a listener's name in the store. The address is hashed because a name must not contain a colon. The scheme is
+ * left out because TLS does not change the socket.
+ */
 function formatName({ url, reusePort = false }: WantedListener): string {
   const target = parseListenUrl(url);
   const address = target.kind === "unix" ? [target.path] : [target.host, target.port, reusePort];

@@ -2,8 +2,13 @@
 // meanwhile), so each stage records when it was slow, and a slow request is compared with these records.
 
 /**
- * queue: the event loop was busy with other work. raft: waiting for a quorum, or the leader. fsync: writing the WAL.
- * apply: applying log entries. read: reading pages. send: the client did not read its response.
+ * The stages in which a request can be delayed:
+ * - queue: the event loop was busy with other work.
+ * - raft: the member waited for a quorum or for the leader.
+ * - fsync: the WAL was being written.
+ * - apply: log entries were being applied.
+ * - read: pages were being read.
+ * - send: the client did not read its response.
  */
 export type Stage = "queue" | "raft" | "fsync" | "apply" | "read" | "send";
 
@@ -17,12 +22,12 @@ interface Span {
 
 /** Maximum number of spans kept; the oldest is dropped first. */
 const spansMax = 256;
-/** Shorter spans do not make a request slow, in milliseconds. */
+/** Shorter spans are not recorded, because they do not make a request slow. */
 const spanMsMin = 5;
 
 /**
- * Event loop stalls are measured by how late a timer of at most this interval fires. That is raft's ticker, unless its
- * heartbeats are rarer: a second timer would wake an idle member twice as often.
+ * Event loop stalls are measured by how late a timer fires, and this is the timer's longest interval. Raft's ticker is
+ * used if it is frequent enough, because a second timer would wake an idle member twice as often.
  */
 export const stallCheckMsMax = 100;
 
@@ -38,8 +43,8 @@ export class StageTimes {
   }
 
   /**
-   * The stage that took most of this time. Unrecorded time was spent waiting for other members.
-   * @returns the stage, and how long it was busy within the time
+   * Finds the stage that took most of an interval. Time that no span covers is attributed to "raft".
+   * @returns the stage, and how long it was busy within the interval
    */
   slowest(startMs: number, endMs: number): { readonly stage: Stage; readonly ms: number } {
     const taken: Record<NotedStage, number> = { queue: 0, fsync: 0, apply: 0, read: 0 };

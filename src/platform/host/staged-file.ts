@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { makeNamesDurable, syncDirectory } from "./names.ts";
 
 export interface FileOptions {
-  /** Independent of the umask. */
+  /** The file gets exactly this mode, regardless of the umask. */
   readonly mode: number;
   /** Owner of a file written by root. @default root */
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
@@ -20,10 +20,10 @@ export class StagedFile {
     this.path = join(dirname(target), `.${basename(target)}.${process.pid}`);
   }
 
-  /** @throws the system's error, after removing everything */
+  /** @throws the system's error, after removing the temporary file */
   static async write(target: string, content: string | Buffer, { mode, owner }: FileOptions): Promise<StagedFile> {
     const staged = new StagedFile(target);
-    // Left by a killed process with the same pid.
+    // A killed process with the same PID may have left a file of this name.
     await rm(staged.path, { force: true });
     try {
       const file = await open(staged.path, "wx", 0o600);
@@ -46,7 +46,10 @@ export class StagedFile {
     return rm(this.path, { force: true });
   }
 
-  /** Moves the file into place durably. @throws the system's error */
+  /**
+   * Moves the file into place durably.
+   * @throws the system's error
+   */
   async putInPlace(): Promise<void> {
     try {
       await rename(this.path, this.#target);
@@ -58,7 +61,7 @@ export class StagedFile {
   }
 }
 
-/** Readers see the old file or all of the new one, which is durable when it resolves. */
+/** Replaces a file atomically and durably. Readers see either the old content or all of the new content. */
 export async function replaceFile(path: string, content: string | Buffer, options: FileOptions): Promise<void> {
   const staged = await StagedFile.write(path, content, options);
   await staged.putInPlace();

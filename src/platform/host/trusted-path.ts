@@ -4,11 +4,11 @@ import { constants, type Stats } from "node:fs";
 import { type FileHandle, lstat, open, readdir, readlink } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 
-/** As in Linux. */
+/** The maximum number of symbolic links in one path, as in Linux. */
 const linksMax = 40;
 
 export interface PathEntry {
-  /** Without symbolic links before its last name. */
+  /** Only the last component of this path can be a symbolic link. */
   readonly path: string;
   readonly stats: Stats;
 }
@@ -34,7 +34,10 @@ export function isRoot(): boolean {
   return process.geteuid?.() === 0;
 }
 
-/** Resolves a path name by name, like the kernel. @throws {UntrustedLinkError} */
+/**
+ * Resolves a path name by name, like the kernel.
+ * @throws {UntrustedLinkError}
+ */
 export async function resolveTrusted(path: string): Promise<ResolvedPath> {
   const entries: PathEntry[] = [];
   const absolute = isAbsolute(path) ? path : `${process.cwd()}/${path}`;
@@ -58,7 +61,8 @@ async function follow(link: PathEntry, entries: PathEntry[]): Promise<PathEntry 
     throw new Error(`ELOOP: too many levels of symbolic links at ${link.path}`);
   }
   const text = await readlink(link.path);
-  // Renaming a link changes its ctime, so this detects one that was swapped in between.
+  // Detects a link that was swapped while it was being read. Even swapping it back shows, as a rename changes the
+  // ctime.
   const again = await lstat(link.path);
   if (again.ino !== link.stats.ino || again.ctimeMs !== link.stats.ctimeMs) {
     throw new UntrustedLinkError(link);
@@ -93,7 +97,7 @@ export async function openTrusted(path: string): Promise<FileHandle> {
   const handle = await open(path, "r");
   try {
     if (entries.every(isFixedByRoot)) return handle;
-    // The kernel's name for the open file has no links in it. There is none without /proc.
+    // The kernel reports the resolved path of the file that was really opened. Without /proc, the check is skipped.
     const name = await readlink(descriptorPath(handle)).catch(() => target?.path);
     if (name === target?.path) return handle;
     throw new Error(`${path} was replaced while it was being opened`);
@@ -141,7 +145,7 @@ async function checkTree(
   const { target } = await resolveTrusted(path);
   if (target === undefined || !target.stats.isDirectory() || seen.has(target.path)) return;
   seen.add(target.path);
-  // A running member may have removed it meanwhile.
+  // A running member may have removed the directory in the meantime.
   const entries = await readdir(target.path, { withFileTypes: true }).catch(() => []);
   for (const entry of entries) {
     if (entry.isFile() || names?.test(entry.name) === false) continue;

@@ -1,5 +1,4 @@
-// Sends datagrams to a unix socket, which Node's own modules cannot: two functions of the C library, called through
-// node:ffi.
+// Node cannot send datagrams to a unix socket, so this file calls socket(2) and sendto(2) through node:ffi.
 //
 //   sockaddr_un   u16 family (AF_UNIX, native byte order) | path | 0
 import { endianness } from "node:os";
@@ -13,14 +12,16 @@ const msgDontwait = 0x40;
 const msgNosignal = 0x4000;
 
 export interface DatagramSender {
-  /** Sends one datagram without waiting. False: not now; the receiver is gone or its queue is full. */
+  /**
+   * Sends one datagram without blocking. Returns false on failure, as when the receiver is gone or its queue is full.
+   */
   send(bytes: Buffer): boolean;
 }
 
-/** Undefined if unsupported: another system, or a Node without node:ffi. One socket serves the whole process. */
+/** Opens a socket that is never closed. Returns undefined if that fails, for example without Linux or node:ffi. */
 export function openDatagrams(path: string): DatagramSender | undefined {
   try {
-    // Must stay loaded as long as its functions are called.
+    // `send` keeps a reference to the library, which must stay loaded as long as its functions are called.
     const library = process.getBuiltinModule("node:ffi").dlopen(null, {
       socket: { arguments: ["i32", "i32", "i32"], return: "i32" },
       sendto: { arguments: ["i32", "buffer", "u64", "i32", "buffer", "u32"], return: "i64" },

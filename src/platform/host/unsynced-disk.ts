@@ -1,8 +1,8 @@
 import type { Disk, DiskFile } from "../base/index.ts";
 
 /**
- * `--unsafe-no-fsync`: the same disk without waiting for it. Data that the kernel has not written yet is lost if the
- * machine crashes, acknowledged or not; a crash of only the process loses nothing.
+ * Wraps a disk so that it skips all syncs, for `--unsafe-no-fsync`. If the machine crashes, data that the kernel has
+ * not written yet is lost, even if it was acknowledged. A crash of only the process loses nothing.
  */
 export function withoutFsync(disk: Disk): Disk {
   return {

@@ -1,13 +1,14 @@
-// Messages between two threads, in order, through a ring for each direction. Neither side blocks or polls: each waits
-// for its signal, a counter that the other side increments after it has written, or made room that was asked for.
+// A channel carries ordered messages between two threads, through one ring buffer for each direction. Neither side
+// blocks or polls. Each waits asynchronously on its signal, a counter that the other side increments after it has
+// written records or has freed space that was requested.
 import { recordBytesMax, recordsPerTick, ringBytes } from "./limits.ts";
 import { createRingMemory, type OnRecord, Ring } from "./ring.ts";
 
 /** The memory of one side. */
 interface Side {
-  /** What this side reads. */
+  /** The ring buffer from which this side reads. */
   readonly ring: SharedArrayBuffer;
-  /** int32 signal; int32 1 while this side waits for room in the other's ring. */
+  /** Two int32 words: this side's signal counter, and a flag that is 1 while it waits for room in the other ring. */
   readonly flags: SharedArrayBuffer;
 }
 
@@ -29,19 +30,19 @@ export function createChannelEnds(bytes: number = ringBytes): [ChannelEnd, Chann
   ];
 }
 
-/** The kind of all records of a message but the last. */
+/** A long message is split into several records. All except the last have this kind. */
 const partKind = 0;
 
 const nothing: Buffer = Buffer.alloc(0);
 
 interface ChannelOptions {
-  /** The payload belongs to the receiver. */
+  /** Called for each complete message. The payload is a copy, which the receiver may keep. */
   readonly onMessage: OnRecord;
   /** Calls `wake` once the current batch of messages has been sent. */
   readonly afterBatch: (wake: () => void) => void;
 }
 
-/** Waiting for messages does not keep the event loop alive. */
+/** Sends and receives messages at one end of a channel. Waiting for messages does not keep the event loop alive. */
 export class Channel {
   readonly #options: ChannelOptions;
   readonly #input: Ring;
@@ -49,9 +50,9 @@ export class Channel {
   readonly #ownFlags: Int32Array;
   readonly #otherFlags: Int32Array;
   readonly #partBytesMax: number;
-  /** Records that did not fit. Senders limit it: they send no more data while `isFull`. */
+  /** Records that did not fit into the ring. This stays small because senders send no more data while `isFull`. */
   readonly #backlog: { readonly kind: number; readonly id: number; readonly payload: Buffer }[] = [];
-  /** At most one for each connection. */
+  /** The listeners of `onceRoom`. Each connection has at most one. */
   readonly #waiting: (() => void)[] = [];
   readonly #parts: Buffer[] = [];
   #isWakeDue = false;
@@ -71,7 +72,10 @@ export class Channel {
     return this.#backlog.length > 0;
   }
 
-  /** Copies the payload before it returns. @param kind - 1 to 254 */
+  /**
+   * Copies the payload before it returns.
+   * @param kind - 1 to 254
+   */
   send(kind: number, id: number, payload: Buffer = nothing): void {
     if (this.#isClosed) return;
     let rest = payload;
@@ -82,7 +86,7 @@ export class Channel {
     this.#sendRecord(kind, id, rest);
   }
 
-  /** To be called while `isFull`. Listeners are called in order, each at a moment when the channel is not full. */
+  /** Calls `listener` once the channel has room again, in order of registration. Call this only while `isFull`. */
   onceRoom(listener: () => void): void {
     this.#waiting.push(listener);
   }
@@ -92,7 +96,7 @@ export class Channel {
     this.#isClosed = true;
     this.#backlog.length = 0;
     this.#waiting.length = 0;
-    // A pending wait would keep the memory for ever.
+    // This ends a pending `Atomics.waitAsync`, which would otherwise keep the shared memory alive forever.
     signal(this.#ownFlags);
   }
 
@@ -120,7 +124,7 @@ export class Channel {
 
   readonly #run = (): void => {
     if (this.#isClosed) return;
-    // Read first: whatever the other side does from here on changes it, and so ends the wait.
+    // The signal is read before the ring, so that any later signal makes the wait below return and is not missed.
     const seen = Atomics.load(this.#ownFlags, signalWord);
     let isDrained = false;
     try {

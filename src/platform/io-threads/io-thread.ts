@@ -19,9 +19,9 @@ export interface ThreadDeps {
 }
 
 interface ThreadOptions extends ThreadDeps {
-  /** Its last connection has closed. */
+  /** Called when the thread's last connection has closed. */
   readonly onIdle: () => void;
-  /** Its connections are closed. Not called after `stop`. */
+  /** Called if the thread exits without a call of `stop`. Its connections are already closed by then. */
   readonly onCrash: (error: unknown) => void;
 }
 
@@ -32,7 +32,7 @@ export class IoThread {
   readonly #options: ThreadOptions;
   readonly #worker: Worker;
   readonly #channel: Channel;
-  /** Every socket that the thread has; undefined until it is opened. */
+  /** The thread's connections by ID. The value is undefined until the thread has sent `opened`. */
   readonly #sockets = new Map<number, ThreadSocket | undefined>();
   readonly #exited = Promise.withResolvers<void>();
   #lastId = 0;
@@ -45,7 +45,7 @@ export class IoThread {
     this.#worker = new Worker(ioCode, { name: "io", eval: typeof ioCode === "string", workerData: other });
     this.#channel = new Channel(own, {
       onMessage: (kind, id, payload) => this.#onMessage(kind, id, payload),
-      // Responses do not wait for the rest of the tick.
+      // The thread is woken right away, so that responses do not wait for the rest of the event loop iteration.
       afterBatch: process.nextTick,
     });
     let failure: unknown;
@@ -55,19 +55,20 @@ export class IoThread {
     this.#worker.on("exit", (code) => this.#onExit(failure ?? new Error(`exit code ${code}`)));
   }
 
-  /** Handshakes included. */
+  /** The number of the thread's connections, including those that are still in their TLS handshake. */
   get connections(): number {
     return this.#sockets.size;
   }
 
-  /** Applies to the handshakes of all sockets that are passed after it. */
+  /** Sets the TLS state for the handshakes of all sockets that are passed to the thread afterwards. */
   useTls(state: AcceptorState): void {
     this.#worker.postMessage({ kind: "tls", state } satisfies Posted);
   }
 
   /** @throws {Error} if the socket cannot be moved; it may be destroyed then */
   take(socket: Socket, transport: Transport): void {
-    // Moving a socket takes a second descriptor. Without one, Node reports no error and never closes the socket.
+    // This throws if no descriptor is free. Moving a socket needs a second descriptor, and without one Node reports no
+    // error and never closes the socket.
     closeSync(openSync("/", "r"));
     do this.#lastId = (this.#lastId % idMax) + 1;
     while (this.#sockets.has(this.#lastId));
@@ -76,7 +77,7 @@ export class IoThread {
     this.#sockets.set(id, undefined);
   }
 
-  /** Closes its connections, after the output that the kernel accepts at once. */
+  /** Stops the thread and closes its connections. Pending output is sent only if the kernel accepts it immediately. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#channel.send(ToThread.exit, 0);

@@ -19,7 +19,7 @@ interface IoThreadsOptions extends ThreadDeps {
 export class IoThreads {
   readonly #options: IoThreadsOptions;
   readonly #logLimiter: LogRateLimiter;
-  /** Each with the timer that stops it, while it is idle. */
+  /** Maps each running thread to its idle timer, which stops the thread unless a new connection cancels it. */
   readonly #threads = new Map<IoThread, Timer | undefined>();
   #mainConnections = 0;
   #noStartBeforeMs: MonotonicMs = Number.NEGATIVE_INFINITY;
@@ -32,7 +32,7 @@ export class IoThreads {
     });
   }
 
-  /** Connections that the threads have. */
+  /** The total number of connections in all I/O threads. */
   get connections(): number {
     let count = 0;
     for (const thread of this.#threads.keys()) count += thread.connections;
@@ -40,8 +40,9 @@ export class IoThreads {
   }
 
   /**
+   * Moves a new connection to an I/O thread, if the plan calls for that.
    * @param socket - a TCP socket from which nothing has been read
-   * @returns false if the caller has to serve it
+   * @returns false if the caller has to serve the connection on the main thread
    */
   take(socket: Socket, transport: Transport): boolean {
     const { plan, logger } = this.#options;
@@ -65,7 +66,7 @@ export class IoThreads {
     return false;
   }
 
-  /** Closes the connections that threads still have. Later ones are left to the caller. */
+  /** Stops all threads and closes their connections. Afterwards, `take` leaves every connection to its caller. */
   async stop(): Promise<void> {
     this.#noStartBeforeMs = Number.POSITIVE_INFINITY;
     await Promise.all([...this.#threads.keys()].map((thread) => this.#stopThread(thread)));

@@ -14,11 +14,11 @@ let acceptor: AcceptorCopy | undefined;
 
 const channel = new Channel(workerData as ChannelEnd, {
   onMessage(kind, id, payload) {
-    // Ends only this thread, and closes its sockets. Output that preceded the message is written before.
+    // In a worker, `process.exit` ends only the thread. It is deferred so that earlier output is written first.
     if (kind === ToThread.exit) clock.soon(() => clock.soon(() => process.exit(0)));
     else relays.get(id)?.receive(kind, payload);
   },
-  // After all sockets that were readable in this tick.
+  // The main thread is woken once per iteration, after all readable sockets have been read.
   afterBatch: setImmediate,
 });
 
@@ -56,7 +56,7 @@ parentPort?.on("message", (posted: Posted) => {
   if (posted.kind === "tls") useTls(posted.state);
   else accept(posted);
 });
-// Ignoring it could leave a replaced CA trusted.
+// A lost message must crash the thread. If it was a TLS update, a replaced CA would otherwise remain trusted.
 parentPort?.on("messageerror", (error) => {
   throw error;
 });

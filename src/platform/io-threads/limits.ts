@@ -7,15 +7,15 @@ export const recordBytesMax: number = 64 * kib;
 /** Records read from a channel per event loop tick. */
 export const recordsPerTick = 1_000;
 
-/** Input of a connection that its reader has not consumed, beyond which the thread stops reading the socket. */
+/** An I/O thread stops reading a socket when the main thread has this much unconsumed input from it. */
 export const inputWindowBytes: number = 256 * kib;
 /** The window is reopened in steps of this size. */
 export const creditBytes: number = 64 * kib;
-/** Output of a connection that a thread may hold because the kernel has not accepted it. */
+/** The limit on a connection's output that is buffered in an I/O thread because the kernel has not accepted it yet. */
 export const outputWindowBytes: number = 512 * kib;
 /**
- * A write is complete when the kernel has all output but this much. Small responses thus need no confirmation from the
- * thread, and bulk data still waits in the main thread, where other responses can overtake it.
+ * A write completes once the kernel has accepted all but this many bytes of the output. Small responses therefore need
+ * no confirmation from the thread, while bulk data waits in the main thread, where other responses can overtake it.
  */
 export const unconfirmedBytesMax: number = 16 * kib;
 /** How long a thread tries to send the output of a destroyed connection, as the kernel would. */

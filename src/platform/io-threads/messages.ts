@@ -1,10 +1,10 @@
-// What the main thread and an I/O thread tell each other. Sockets and keys can only be sent with `postMessage`; all
-// else goes through the channel, with the ID of a connection. The main thread sends nothing about a connection before
-// `opened`, so the two ways need no common order.
+// The messages between the main thread and an I/O thread. Sockets and keys can only be sent with `postMessage`.
+// Everything else goes through the channel, tagged with a connection ID. The two paths need no common order, because
+// the main thread sends nothing on the channel about a connection until it has received `opened`.
 import type { Socket } from "node:net";
 import type { AcceptorState, RemoteDescription, TlsClient } from "../tls/index.ts";
 
-/** "either": the first byte decides. */
+/** With "either", the connection's first byte decides whether it uses TLS. */
 export type Transport = "plain" | "tls" | "either";
 
 export type Posted =
@@ -13,41 +13,41 @@ export type Posted =
 
 export const ToThread = {
   data: 1,
-  /** Asks for `confirmed`. */
+  /** Asks the thread to send `confirmed` once the kernel has accepted all earlier output. */
   confirm: 2,
   /** `creditBytes` of input were consumed. */
   credit: 3,
-  /** No more output follows. Asks for `finished`. */
+  /** No more output follows. The thread responds with `finished`. */
   end: 4,
   destroy: 5,
-  /** Without an ID: the thread exits. */
+  /** Tells the thread to exit. This message has no connection ID. */
   exit: 6,
 } as const;
 
 export const ToMain = {
-  /** With a serialized `Opened`. */
+  /** The connection is ready for use. The payload is a serialized `Opened`. */
   opened: 1,
   data: 2,
-  /** The kernel has all output that preceded the oldest open `confirm`. */
+  /** The kernel has accepted all output that preceded the oldest unanswered `confirm`. */
   confirmed: 3,
   /** No more input follows. */
   end: 4,
   finished: 5,
-  /** The last message about every socket, opened or not. */
+  /** This is the last message for every socket, even one for which `opened` was never sent. */
   closed: 6,
-  /** Without an ID, with a serialized `Rejected`. */
+  /** A TLS handshake was rejected. The payload is a serialized `Rejected`, and there is no connection ID. */
   rejected: 7,
 } as const;
 
 export interface Opened {
-  /** A socket that was reset no longer knows them. */
+  /** The addresses may be undefined if the connection has already been reset. */
   readonly addresses: {
     readonly localAddress: string | undefined;
     readonly localPort: number | undefined;
     readonly remoteAddress: string | undefined;
     readonly remotePort: number | undefined;
   };
-  /** undefined without TLS */
+  /** The result of the TLS handshake, or undefined for a plaintext connection. */
   readonly client: TlsClient | undefined;
 }
 

@@ -1,25 +1,25 @@
 /** How many threads a member may start, and when. */
 export interface ThreadPlan {
   readonly threadsMax: number;
-  /** A connection goes to a thread only while the main thread has this many. */
+  /** New connections go to I/O threads only while the main thread has at least this many connections. */
   readonly mainConnections: number;
   /** Another thread starts when each running one has this many connections. */
   readonly threadConnections: number;
 }
 
 interface Machine {
-  /** Within the CPU affinity and the cgroup's quota. */
+  /** The number of cores that the process may use, given its CPU affinity and its cgroup's quota. */
   readonly cores: number;
   readonly memoryBytes: number;
 }
 
-/** The main thread, the garbage collector and the disk's threads can use two or three. */
+/** Smaller machines get no I/O threads, as the main thread, the collector and disk I/O can use two or three cores. */
 const coresMin = 4;
 /** A thread takes 10 MB at first, and up to 100 MB between garbage collections. */
 const memoryBytesPerThread = 2 ** 30;
 /** Two threads keep the main thread busy with requests; further ones help with handshakes. */
 const autoThreadsMax = 4;
-/** A few busy connections send requests in batches, and a thread would only add latency and memory. */
+/** Fewer connections do not justify a thread. If busy, they batch requests, so it would only add latency and memory. */
 const autoConnections = 128;
 
 /** @param setting - `--io-threads`. With a number, the threads get every connection. */

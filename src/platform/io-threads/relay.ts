@@ -28,7 +28,7 @@ export class Relay {
     this.#id = id;
     this.#channel = channel;
     this.#clock = clock;
-    // The main thread decides what follows the client's end.
+    // The main thread decides whether to close the connection after the client has half-closed it.
     socket.allowHalfOpen = true;
     socket.on("error", () => socket.destroy());
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
@@ -77,7 +77,7 @@ export class Relay {
     if (this.#windowBytes > 0 && !this.#isWaitingForRoom) this.#socket.resume();
   }
 
-  /** The pieces of one batch share a system call. */
+  /** Corks the socket until the current batch of messages is handled, so that their writes share a system call. */
   #write(payload: Buffer): void {
     if (!this.#isCorked) {
       this.#isCorked = true;
@@ -92,7 +92,7 @@ export class Relay {
     relay.#socket.uncork();
   }
 
-  /** Never calls `written` if the socket fails before. */
+  /** Calls `written` once the kernel has accepted all output so far. It is not called if the socket fails first. */
   #onceWritten(written: () => void): void {
     const socket = this.#socket;
     if (socket.writableLength === 0) {
@@ -104,7 +104,9 @@ export class Relay {
     });
   }
 
-  /** The main thread may believe that the kernel has output which is still here. */
+  /**
+   * Flushes the output for up to `lingerMs` before closing, because the main thread may already regard it as written.
+   */
   #close(): void {
     const socket = this.#socket;
     const destroy = (): void => void socket.destroy();

@@ -19,7 +19,10 @@ const nothing: Buffer = Buffer.alloc(0);
 /** @param kind - 0 to 254 */
 export type OnRecord = (kind: number, id: number, payload: Buffer) => void;
 
-/** @param bytes - a power of two. @param start - the initial value of the counters, a multiple of 8 */
+/**
+ * @param bytes - a power of two.
+ * @param start - the initial value of the counters, a multiple of 8
+ */
 export function createRingMemory(bytes: number, start = 0): SharedArrayBuffer {
   assert(bytes >= 4 * headerBytes && (bytes & (bytes - 1)) === 0, "the size of a ring is a power of two");
   const memory = new SharedArrayBuffer(countersBytes + bytes);
@@ -33,9 +36,9 @@ function paddedBytes(payloadBytes: number): number {
   return headerBytes + ((payloadBytes + 7) & ~7);
 }
 
-/** One side's view: it either writes or reads. */
+/** One thread's view of a ring buffer. Each instance is used either only for writing or only for reading. */
 export class Ring {
-  /** A record with this payload fits into an empty ring at any position. */
+  /** The largest payload that fits into an empty ring, wherever the write position is. */
   readonly payloadBytesMax: number;
   readonly #counters: Int32Array;
   readonly #words: Int32Array;
@@ -70,7 +73,10 @@ export class Ring {
     return true;
   }
 
-  /** Passes the next record to `onRecord`, with a copy of its payload. @returns its size, or 0 if there is none */
+  /**
+   * Passes the next record to `onRecord`, with a copy of its payload.
+   * @returns its size, or 0 if there is none
+   */
   read(onRecord: OnRecord): number {
     const read = Atomics.load(this.#counters, readWord);
     if (read === Atomics.load(this.#counters, writtenWord)) return 0;

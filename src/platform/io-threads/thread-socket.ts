@@ -8,17 +8,17 @@ type Callback = (error?: Error | null) => void;
 interface Write {
   readonly chunks: readonly Buffer[];
   readonly callback: Callback;
-  /** The write is complete when the kernel has all output but this much. */
+  /** The write completes once at most this many bytes of output are unconfirmed. */
   readonly slackBytes: number;
-  /** The next byte to send. */
+  /** The position of the next byte to send, as an index into `chunks` and an offset in that chunk. */
   index: number;
   offset: number;
 }
 
 /**
- * The main thread's side of a connection that an I/O thread owns: its plaintext, and as much of `net.Socket` as the
- * HTTP servers use. A write completes up to `unconfirmedBytesMax` before the kernel has it; an empty write and `end`
- * complete only when the kernel has everything.
+ * The main thread's side of a connection that an I/O thread owns. It carries the plaintext, and implements the part of
+ * `net.Socket` that the HTTP servers use. A write may complete while up to `unconfirmedBytesMax` bytes have not reached
+ * the kernel. An empty write and `end` complete only when the kernel has accepted everything.
  */
 export class ThreadSocket extends Duplex {
   readonly localAddress: string | undefined;
@@ -31,11 +31,11 @@ export class ThreadSocket extends Duplex {
   readonly #id: number;
   #write: Write | undefined;
   #onFinished: Callback | undefined;
-  /** Positions in the output. */
+  /** The output offsets up to which data was sent to the thread, a confirmation was requested, and one was received. */
   #sent = 0;
   #asked = 0;
   #confirmed = 0;
-  /** Those of the open `confirm` messages. */
+  /** The output offsets of the `confirm` messages that have not been answered yet, oldest first. */
   readonly #unconfirmed: number[] = [];
   #uncreditedBytes = 0;
   #isWaitingForRoom = false;
@@ -84,11 +84,13 @@ export class ThreadSocket extends Duplex {
         break;
       case ToMain.end:
         this.#hasInputEnded = true;
-        // A socket ends a whole tick after its last data, in which Node's HTTP server can still respond.
+        // A real socket ends one iteration after its last data. The delay imitates that, so that Node's HTTP server can
+        // still respond.
         setImmediate(() => setImmediate(() => this.#endInput()));
         break;
       case ToMain.finished:
-        // A client that ends right after its handshake may have made the thread's socket end by itself.
+        // `finished` can arrive unrequested: if a client half-closes right after its handshake, the thread's socket may
+        // end by itself.
         this.#hasOutputEnded = this.#onFinished !== undefined;
         this.#onFinished?.();
         break;
@@ -153,7 +155,7 @@ export class ThreadSocket extends Duplex {
         return;
       }
       this.#sendPiece(write);
-      // Early enough that small writes never wait for the confirmation.
+      // Confirmation is requested at half of the limit, so that it can arrive before small writes have to wait.
       if (this.#sent - this.#asked >= unconfirmedBytesMax / 2) this.#askForConfirmation();
     }
     if (this.#sent - this.#confirmed <= write.slackBytes) {

@@ -1,7 +1,7 @@
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { listIgnoredBlocks, pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
 
-/** Loaded on first use: etcdctl starts without it. */
+/** node:crypto is loaded on first use, so that etcdctl does not pay for it at startup. */
 const crypto = () => process.getBuiltinModule("node:crypto");
 
 const certificateLabels: ReadonlySet<string | undefined> = new Set([
@@ -11,7 +11,10 @@ const certificateLabels: ReadonlySet<string | undefined> = new Set([
   "TRUSTED CERTIFICATE",
 ]);
 
-/** All certificates of a file in order, without duplicates. @throws {TlsFileError} If there is none. */
+/**
+ * All certificates of a file in order, without duplicates.
+ * @throws {TlsFileError} If there is none.
+ */
 export function readCertificates(file: TlsFile, bytes: Buffer): X509Certificate[] {
   const blocks = pemBlocks(bytes).filter(({ label }) => certificateLabels.has(label));
   if (blocks.length === 0) {
@@ -38,12 +41,16 @@ function parseCertificate(
     throw new TlsFileError(file, `${which} is corrupt or truncated`, { cause });
   }
   if (certificate.raw.equals(der)) return certificate;
-  // OpenSSL appends trust settings, which may reject the CA for every purpose. Go does not read them either.
+  // The extra bytes may be OpenSSL trust settings that distrust the CA, so ignoring them would be unsafe. Go does not
+  // read such certificates either.
   const remedy = "remove it, or convert it if it is to be trusted (openssl x509 -in FILE -out NEWFILE)";
   throw new TlsFileError(file, `${which} is followed by trust settings or other data: ${remedy}`);
 }
 
-/** The private key in a file. @throws {TlsFileError} If there is none, or it cannot be used. */
+/**
+ * The private key in a file.
+ * @throws {TlsFileError} If there is none, or it cannot be used.
+ */
 export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
   const blocks = pemBlocks(bytes);
   const block = blocks.find(({ label }) => label === undefined || /(^| )PRIVATE KEY$/.test(label));
@@ -65,7 +72,10 @@ export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
   throw new TlsFileError(file, "the private key is corrupt or of an unknown type");
 }
 
-/** The public key in a file, or that of its certificate or private key. @throws {TlsFileError} If there is none. */
+/**
+ * The public key in a file, or that of its certificate or private key.
+ * @throws {TlsFileError} If there is none.
+ */
 export function readPublicKey(file: TlsFile, bytes: Buffer): KeyObject {
   const blocks = pemBlocks(bytes);
   const block = blocks.find(({ label }) => label?.endsWith("PUBLIC KEY"));
@@ -82,7 +92,7 @@ export function readPublicKey(file: TlsFile, bytes: Buffer): KeyObject {
   }
 }
 
-/** What the file contains instead, as files are easily mixed up. */
+/** Describes what a file contains, for an error message, because certificate and key files are easily mixed up. */
 function describeContents(bytes: Buffer): string {
   if (bytes.length === 0) return ": the file is empty";
   const labels = new Set(pemBlocks(bytes).map(({ label }) => label ?? "DER"));

@@ -17,24 +17,24 @@ export class TlsFileError extends Error {
 }
 
 export interface TlsFile {
-  /** `--cert-file` */
+  /** The setting that names the file, such as `--cert-file`. */
   readonly setting: string;
   readonly path: string;
 }
 
 export interface PemBlock {
-  /** `CERTIFICATE`, `EC PRIVATE KEY`, ...; undefined: the file is DER. */
+  /** The PEM label, such as `CERTIFICATE` or `EC PRIVATE KEY`. It is undefined if the file is plain DER. */
   readonly label: string | undefined;
   readonly der: Buffer;
   readonly isEncrypted: boolean;
 }
 
-/** Also a damaged one, so that it can be reported. As in Go, an END marker in a header is only text. */
+/** Matches markers even if they are malformed, so that they can be reported. As in Go, END in a header is no marker. */
 const marker = /-----BEGIN |^[^:]*-----END /i;
 const beginLine = /^-----BEGIN (.*)-----$/;
 /** First byte of every DER structure in such files: a SEQUENCE. */
 const sequenceTag = 0x30;
-/** Text may start with that byte too, which is the digit 0. */
+/** Distinguishes DER from text, which can also start with 0x30 because that is the digit "0". */
 const isBinary = (bytes: Buffer): boolean => bytes.subarray(0, 8).some((byte) => byte < 0x09 || byte > 0x7f);
 
 export function pemBlocks(bytes: Buffer): PemBlock[] {
@@ -46,7 +46,7 @@ export function pemBlocks(bytes: Buffer): PemBlock[] {
 /** A marker that does not belong to a valid block. */
 export interface IgnoredBlock {
   readonly isCommentedOut: boolean;
-  /** `the PEM block is truncated (line 3)` */
+  /** An explanation such as `the PEM block is truncated (line 3)`. */
   readonly reason: string;
 }
 
@@ -72,7 +72,7 @@ function scan(bytes: Buffer): { blocks: PemBlock[]; ignored: IgnoredBlock[] } {
   return { blocks, ignored };
 }
 
-/** Without trailing blanks, and without the byte order marks that concatenated files have at the start of a line. */
+/** Splits a file into lines without trailing blanks or byte order marks, which concatenated files have on any line. */
 function splitLines(bytes: Buffer): string[] {
   const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
   const lines = bytes.toString(isUtf16 ? "utf16le" : "utf8").split(/\r?\n/);
@@ -83,7 +83,10 @@ function isComment(line: string): boolean {
   return line.trimStart().startsWith("#");
 }
 
-/** @param lines - from one marker to the next @returns the block, or what is wrong with it */
+/**
+ * @param lines - from one marker to the next
+ * @returns the block, or what is wrong with it
+ */
 function parseBlock([first = "", ...body]: readonly string[]): PemBlock | string {
   if (isComment(first)) return "is commented out";
   const label = beginLine.exec(first)?.[1];

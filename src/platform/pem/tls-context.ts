@@ -4,7 +4,7 @@ import type { Identity } from "./certificates.ts";
 
 interface ContextOptions extends SecureContextOptions {
   readonly identity?: Identity | undefined;
-  /** Only searched for the identity's intermediate CAs. */
+  /** These CAs are not trusted by the context. They are only searched for the identity's intermediate CAs. */
   readonly caBundle?: readonly X509Certificate[] | undefined;
 }
 

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../base/index.ts";
 import { readFingerprint } from "./fingerprint.ts";
 
-/** The second poll of a change follows the first after this time at most. */
+/** The longest delay between the poll that finds a change and the poll that confirms it. */
 export const settleMsMax = 300;
 
 interface FileWatcherOptions {

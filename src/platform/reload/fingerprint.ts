@@ -1,5 +1,5 @@
-// A fingerprint changes with the file behind a path, also through links. It includes ctime, so that a file that could
-// not be read is read again after `chmod` or `chown`.
+// A fingerprint is a string that changes when the file at a path is modified or replaced, following symbolic links. It
+// includes ctime, so that a file that could not be read is read again after `chmod` or `chown`.
 import { type BigIntStats, statSync } from "node:fs";
 import { stat } from "node:fs/promises";
 

@@ -8,24 +8,24 @@ import type { ProtocolOptions } from "./protocol.ts";
 import { describeRemote, describeSocket, type RemoteDescription } from "./remote.ts";
 import { type PeerSummary, summarizePeer } from "./revocation.ts";
 
-/** What a copy needs of a `TlsAcceptor`. It can be sent with `postMessage`. */
+/** The state of a `TlsAcceptor` that an `AcceptorCopy` needs. It can be sent with `postMessage`. */
 export interface AcceptorState extends Pick<Credentials, "identity" | "caBundle"> {
-  /** Never change. */
+  /** The rules are the same in every update of the state. */
   readonly rules: Omit<HandshakeRules, "names">;
   readonly protocol: ProtocolOptions;
   readonly trustSource: string;
 }
 
-/** The result of a handshake, for `TlsAcceptor.admit`. Plain data. */
+/** The result of a handshake, for `TlsAcceptor.admit`. It is plain data, so that it can be sent between threads. */
 export interface TlsClient {
   readonly commonNames: readonly (string | undefined)[];
-  /** undefined without a client certificate */
+  /** The data for revocation checks, or undefined if there is no client certificate. */
   readonly revocable: { readonly summary: PeerSummary; readonly remote: RemoteDescription } | undefined;
 }
 
 interface CopyDeps {
   readonly clock: Clock;
-  /** For `TlsAcceptor.logRejection`. */
+  /** Reports a rejected connection, which the main thread passes to `TlsAcceptor.logRejection`. */
   readonly onRejected: (remote: RemoteDescription, reason: string) => void;
 }
 

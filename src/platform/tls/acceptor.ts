@@ -13,7 +13,7 @@ import { VerifiedConnections } from "./verified-connections.ts";
 
 export interface AcceptorOptions extends HandshakeRules {
   readonly reloader: CertReloader;
-  /** For the log. */
+  /** Names the port in log messages. */
   readonly side: "client" | "peer";
   readonly clock: Clock;
   readonly logger: Logger;
@@ -29,7 +29,7 @@ export class TlsAcceptor {
   readonly #logLimiter: LogRateLimiter;
   readonly #handshakes: Handshakes;
   readonly #verified: VerifiedConnections;
-  /** Connections of other threads. */
+  /** Describes the clients of connections that other threads own, in case a later revocation has to be logged. */
   readonly #remotes = new WeakMap<Duplex, RemoteDescription>();
 
   constructor(options: AcceptorOptions) {
@@ -51,7 +51,7 @@ export class TlsAcceptor {
     this.#handshakes.accept(raw, onSocket);
   }
 
-  /** The state for one of `copies` copies, which share the limits on handshakes. */
+  /** Returns the state for an `AcceptorCopy`. The limits on handshakes are divided evenly among `copies` copies. */
   exportState(copies: number): AcceptorState {
     const { reloader, requiresClientCert, allowed, protocols, names } = this.#options;
     const { atOnceMax = handshakesMax(), queuedMax = waitingMax() } = this.#options;
@@ -72,7 +72,10 @@ export class TlsAcceptor {
     this.#options.reloader.onChange(listener);
   }
 
-  /** Completes the checks of a connection that a copy has accepted. @returns false if the caller must close it */
+  /**
+   * Completes the checks of a connection that a copy has accepted.
+   * @returns false if the caller must close it
+   */
   admit(socket: Duplex, { commonNames, revocable }: TlsClient): boolean {
     if (revocable !== undefined) {
       const reason = this.#verified.addSummary(socket, revocable.summary);

@@ -1,4 +1,5 @@
-// Which certificates, of those signed by a trusted CA, a port accepts. The rules are etcd's (package transport).
+// These rules decide whether a port accepts a certificate that a trusted CA has signed. They follow etcd's package
+// transport.
 import type { X509Certificate } from "node:crypto";
 import { findCommonName, formatSubject } from "../x509/index.ts";
 import { matchesHost, parseSans } from "./certificate-names.ts";
@@ -32,8 +33,9 @@ export interface NameService {
 }
 
 /**
- * Why a certificate may not be used from `address`: a member's certificate must be for its address, or for a name that
- * resolves to it or that it resolves to. Certificates without SANs and connections over a unix socket are not checked.
+ * Returns the reason why a peer may not use the certificate from `address`, or undefined if it may. The source IP must
+ * match a SAN, either directly or through a forward or reverse DNS lookup. Certificates without SANs and connections
+ * over a unix socket are not checked.
  */
 export async function addressRejection(
   certificate: X509Certificate,

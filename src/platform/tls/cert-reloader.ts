@@ -14,7 +14,7 @@ import { pollIntervalMs, replacementMaxMs } from "./limits.ts";
 import type { ProtocolOptions } from "./protocol.ts";
 
 interface CertReloaderOptions {
-  /** For the log. */
+  /** Names the port in log messages. */
   readonly side: "client" | "peer";
   readonly files: TlsFiles;
   readonly protocol: ProtocolOptions;
@@ -26,8 +26,9 @@ interface CertReloaderOptions {
 }
 
 /**
- * The contents of the files, read again when they change. Files may be replaced one after another, or read while they
- * are written: the old contents stay in use until the new ones can be read and match.
+ * Holds the credentials of one port, and reloads them when their files change. Files may be replaced one after another,
+ * or be read while they are being written. The old credentials therefore stay in use until all new files can be parsed
+ * and the keys match their certificates.
  */
 export class CertReloader {
   readonly #options: CertReloaderOptions;
@@ -63,12 +64,14 @@ export class CertReloader {
     return this.#options.protocol;
   }
 
-  /** For accepted connections; undefined without a certificate. */
+  /** The TLS contexts for accepted connections, or undefined if no certificate is configured. */
   get server(): ServerContexts | undefined {
     return this.#server;
   }
 
-  /** For outgoing connections. Created when first needed, as members without TLS do not load it. */
+  /**
+   * The TLS context for outgoing connections. It is created lazily, so that members without TLS do not load node:tls.
+   */
   get client(): SecureContext {
     this.#client ??= clientContext(this.#credentials, this.#options.protocol);
     return this.#client;

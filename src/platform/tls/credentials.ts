@@ -85,14 +85,17 @@ function describeReadError(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause);
 }
 
-/** For accepted connections. */
+/** The TLS contexts for accepted connections. */
 export interface ServerContexts {
   /**
-   * With the certificate but no CAs. Given CAs, OpenSSL searches them in every handshake for issuers to send and
-   * verifies their signatures, and clients verify them again.
+   * This context has the server's certificate but no CAs. If it had CAs, OpenSSL would search them in every handshake
+   * for issuers to send and verify their signatures, and clients would verify them again.
    */
   readonly own: SecureContext;
-  /** For `setKeyCert`: with the CAs, whose names tell clients which certificate to send. undefined without any. */
+  /**
+   * This context, for `setKeyCert`, also has the CAs, whose names tell clients which certificate to send. It is
+   * undefined unless client certificates are required and a CA file is configured.
+   */
   readonly trusting: SecureContext | undefined;
 }
 
@@ -106,8 +109,8 @@ export function serverContexts(
   requiresClientCert: boolean,
 ): ServerContexts | undefined {
   if (identity === undefined) return undefined;
-  // A resumed session is not verified again, though its certificate may have expired; and tickets cost a tenth of a
-  // handshake.
+  // Session tickets are disabled. A resumed session is not verified again, although its certificate may have expired,
+  // and issuing tickets takes a tenth of a handshake's time.
   const options = { ...protocol, identity, caBundle, secureOptions: constants.SSL_OP_NO_TICKET };
   return {
     own: createTlsContext(options),
@@ -115,7 +118,10 @@ export function serverContexts(
   };
 }
 
-/** For outgoing connections. @throws {Error} from OpenSSL */
+/**
+ * Creates the TLS context for outgoing connections.
+ * @throws {Error} from OpenSSL
+ */
 export function clientContext({ clientIdentity, caBundle }: Credentials, protocol: ProtocolOptions): SecureContext {
   return createTlsContext({ ...protocol, identity: clientIdentity, caBundle });
 }

@@ -11,7 +11,7 @@ interface Acceptors {
   readonly secure: (socket: Socket) => void;
 }
 
-/** For a port with and without TLS: hands the socket over by its first byte, which can still be read from it. */
+/** Serves a port that accepts both plaintext and TLS. It peeks at the first byte, and calls `plain` or `secure`. */
 export function acceptPlainOrTls(socket: Socket, { clock, plain, secure }: Acceptors): void {
   const close = () => void socket.destroy();
   const timer = clock.after(handshakeMaxMs, close);

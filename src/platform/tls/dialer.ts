@@ -10,7 +10,7 @@ import { VerifiedConnections } from "./verified-connections.ts";
 
 interface DialingOptions {
   readonly reloader: CertReloader;
-  /** Accepts any server certificate, for members that create their own. */
+  /** If true, any server certificate is accepted. This is for members with self-signed certificates. */
   readonly isUnverified: boolean;
   /** The name that server certificates must be valid for. @default the one in the URL */
   readonly serverName?: string;
@@ -20,7 +20,7 @@ interface DialingOptions {
   readonly protocols?: readonly string[];
 }
 
-/** TLS to other members, with the current files. */
+/** Opens TLS connections to other members, using the most recently loaded credentials. */
 export class TlsDialer {
   readonly #options: DialingOptions;
   readonly #verified: VerifiedConnections;
@@ -30,7 +30,7 @@ export class TlsDialer {
     this.#verified = new VerifiedConnections(options.reloader);
   }
 
-  /** @param env - Names the HTTP proxy. */
+  /** @param env - The environment variables that select an HTTP proxy. */
   createAgent(options: AgentOptions, env: Environment): Agent {
     return createTlsAgent(options, {
       connect: (place) => this.connect(place),
@@ -58,7 +58,7 @@ export class TlsDialer {
     return socket;
   }
 
-  /** OpenSSL's codes mention neither names nor files. */
+  /** Rewrites the messages of handshake errors, because OpenSSL's do not say which certificate is at fault. */
   #explainFailures(socket: TLSSocket): void {
     let isDone = false;
     socket.once("secureConnect", () => {

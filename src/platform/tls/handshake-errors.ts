@@ -1,4 +1,4 @@
-// Why a TLS connection failed, in one line that shows which side has to change a file.
+// Explains a failed TLS handshake in one line, so that the operator can tell which side has to be fixed.
 import type { X509Certificate } from "node:crypto";
 import { formatSubject } from "../x509/index.ts";
 import { formatSans } from "./admission.ts";

@@ -11,15 +11,15 @@ interface Handshake {
 }
 
 export interface HandshakeSocket {
-  /** null once it is closed */
+  /** The native handle, which is null once the socket is closed. */
   readonly ssl: Handshake | null;
 }
 
 interface Watched {
   readonly socket: HandshakeSocket;
-  /** Thousands may have to be stopped in one tick, so the handle is cached. */
+  /** The handle is cached because thousands of sockets may have to be paused in one tick. */
   readonly ssl: Handshake;
-  /** undefined while it is read */
+  /** The start of the current pause, or undefined while the socket is being read. */
   stoppedAtMs: MonotonicMs | undefined;
   /** Total of the pauses that have ended. */
   pausedMs: number;
@@ -35,7 +35,10 @@ export class HandshakeThrottle {
   /** Unfinished handshakes. */
   readonly #watched = new Map<HandshakeSocket, Watched>();
   readonly #reading = new Set<Watched>();
-  /** Oldest first. Some may have finished in the tick in which they were stopped; those are not stopped again. */
+  /**
+   * The paused sockets, oldest first. A handshake may finish in the tick in which it is paused. Its socket is still
+   * resumed from here, but is never paused again.
+   */
   readonly #stopped: Watched[] = [];
 
   constructor(clock: Clock) {
@@ -71,7 +74,7 @@ export class HandshakeThrottle {
     return watched.pausedMs + nowMs - (watched.stoppedAtMs ?? nowMs);
   }
 
-  /** To be called for each message of a client. */
+  /** Call this for each handshake message from a client. It pauses all handshakes once the tick's time is used up. */
   heard(): void {
     const nowMs = this.#clock.monotonicMs();
     if (this.#sinceMs === undefined) this.#beginTick(nowMs);

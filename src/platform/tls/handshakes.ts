@@ -26,13 +26,13 @@ export interface HandshakeRules {
   /** Used to match a peer's source IP against the SANs in its certificate. If absent, every address is accepted. */
   readonly names?: NameService;
   readonly protocols: readonly string[];
-  /** Concurrent handshakes; by default `handshakesMax`. */
+  /** The limit on concurrent handshakes. The default is `handshakesMax()`. */
   readonly atOnceMax?: number;
-  /** Connections waiting for their handshake; by default `waitingMax`. */
+  /** The limit on connections that wait for their handshake. The default is `waitingMax()`. */
   readonly queuedMax?: number;
 }
 
-/** Read for each handshake, as the files may be replaced. */
+/** The credentials are looked up again for each handshake, because their files may have been reloaded. */
 export interface CredentialSource {
   readonly current: Pick<Credentials, "identity" | "trust">;
   readonly server: ServerContexts | undefined;
@@ -41,15 +41,21 @@ export interface CredentialSource {
 interface HandshakesOptions extends HandshakeRules {
   readonly credentials: CredentialSource;
   readonly clock: Clock;
-  /** Called for each verified chain. @returns why the peer is rejected, if it is revoked */
+  /**
+   * Called for each verified chain.
+   * @returns why the peer is rejected, if it is revoked
+   */
   readonly checkRevocation: (socket: TLSSocket, peer: VerifiedPeer) => string | undefined;
   readonly onRejected: (remote: RemoteDescription, reason: string) => void;
 }
 
-/** Node's own server cannot use the verifier, so what it does after a handshake (onServerSocketSecure) is done here. */
+/**
+ * The internals of a server-side TLS socket. Node's TLS server cannot use the appliance's certificate verifier, so this
+ * file does the work of Node's onServerSocketSecure itself.
+ */
 interface ServerSide extends TLSSocket {
   readonly ssl: HandshakeSocket["ssl"] | null;
-  /** From then on, the socket emits the connection's errors. */
+  /** After this call, the socket emits the connection's errors. */
   _releaseControl(): boolean;
 }
 
@@ -150,7 +156,7 @@ export class Handshakes {
         finish();
         if (socket.destroyed) return;
         if (rejection !== undefined) {
-          // Node cannot send an alert, as upstream does.
+          // Upstream sends a TLS alert here. Node cannot, so the connection is just closed.
           this.#reportRejection(remote, rejection);
           socket.destroy();
           return;
@@ -230,7 +236,7 @@ export class Handshakes {
     });
   }
 
-  /** Load balancers open and close connections as a health check: that is not a failure. */
+  /** Reports a failed handshake. Lost connections are ignored, as load balancers connect and close to check health. */
   #handshakeFailed(remote: Remote, error: Error): void {
     const code = "code" in error ? String(error.code) : "";
     if (["ECONNRESET", "EPIPE", "ETIMEDOUT"].includes(code)) return;

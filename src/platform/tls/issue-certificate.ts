@@ -38,7 +38,10 @@ const rsaWithSha256 = "1.2.840.113549.1.1.11";
 const algorithmAt = 2;
 const publicKeyAt = 6;
 
-/** Loading takes a tenth of a second, and few members need it. Those call this early: an upgrade replaces files. */
+/**
+ * Loads node-forge on demand, because that takes 0.1 s and few members need it. A member that will need it calls this
+ * early, because an upgrade may replace the program's files later.
+ */
 export async function loadCertificateWriter(): Promise<typeof import("node-forge")> {
   return (await import("node-forge")).default;
 }
@@ -106,14 +109,16 @@ function fillCertificate(
   return certificate;
 }
 
-/** 127 random bits, as the number must be positive. */
+/**
+ * Returns 16 bytes with 126 random bits. The top bits are 01, so that the number is positive and has no leading zero.
+ */
 function serialNumber(): string {
   const bytes = randomBytes(16);
   bytes[0] = (bytes[0]! & 0x7f) | 0x40;
   return bytes.toString("hex");
 }
 
-/** X.680, table 1. */
+/** The ASN.1 tag of a UTF8String (X.680, table 1). */
 const utf8StringTag: number = 12;
 
 function toAttributes(parts: SubjectParts): pki.CertificateField[] {
@@ -133,8 +138,8 @@ function keyIdentifiers(publicKey: KeyObject, issuerKey: KeyObject) {
 }
 
 /**
- * 20 bytes, as latin1. The key itself is the last part of a SubjectPublicKeyInfo, a BIT STRING after its byte for
- * unused bits.
+ * Returns the SHA-1 hash of a public key as a latin1 string of 20 bytes. The hashed bytes are the BIT STRING at the end
+ * of the SubjectPublicKeyInfo, without its first byte, which counts the unused bits.
  */
 export function keyIdentifier(publicKey: KeyObject): string {
   const spki = derValueAt(publicKey.export({ type: "spki", format: "der" }), 0);

@@ -17,7 +17,7 @@ interface RevocationListRequest {
     readonly serialNumber: string;
     readonly at: Date;
   }[];
-  /** Higher than that of earlier lists. */
+  /** The CRL number, which must be higher than that of all earlier CRLs. */
   readonly number: number;
   readonly from: Date;
   /** When the next list will be published at the latest. */
@@ -66,7 +66,7 @@ export function isRevocationListOf(caBundle: readonly X509Certificate[], bytes: 
   }
 }
 
-/** The exact bytes of the name: the sixth part of a TBSCertificate. */
+/** Returns the subject exactly as the certificate encodes it. It is the sixth field of the TBSCertificate. */
 function readSubject({ raw }: X509Certificate): Buffer {
   const { content } = derValueAt(derValueAt(raw, 0).content, 0);
   const { tag, content: name } = [...derValuesIn(content)][5]!;
@@ -81,7 +81,7 @@ function extension(id: string, value: Buffer): Buffer {
   return encodeDer(sequence, identifier(id), encodeDer(octetString, value));
 }
 
-/** The first bit must not be set, or the number is negative. */
+/** Encodes a positive INTEGER. A zero byte is prepended if the top bit is set, because that bit is the sign. */
 function positive(hex: string): Buffer {
   const bytes = Buffer.from(hex.padStart(hex.length + (hex.length % 2), "0"), "hex");
   return encodeDer(integer, ...(bytes[0]! >= 0x80 ? [Buffer.from([0])] : []), bytes);

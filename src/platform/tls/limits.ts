@@ -1,11 +1,11 @@
 import { memoryLimitBytes } from "../host/index.ts";
 
-/** Size of a certificate, key or bundle. A distribution's bundle has 250 KB; CRLs can be large. */
+/** The maximum size of a TLS file. A distribution's CA bundle has only 250 KB, but CRLs can be large. */
 export const fileBytesMax: number = 64 * 1024 * 1024;
 
 /** Interval at which the files are polled. With the poll that confirms it, a change is found within a second. */
 export const pollIntervalMs = 600;
-/** Files that do not match for this long are wrong, not just being replaced one after another. */
+/** Unusable files are logged as an error only after this time, because they may be replaced one after another. */
 export const replacementMaxMs = 30_000;
 
 /**
@@ -13,17 +13,20 @@ export const replacementMaxMs = 30_000;
  * read the socket do not count: after a restart, thousands of clients wait for the server.
  */
 export const handshakeMaxMs = 10_000;
-/** Concurrent handshakes on one port; each takes 80 KB, and all a 16th of the memory. Further connections wait. */
+/**
+ * The limit on concurrent handshakes on one port. At 80 KB each, they may use 1/16 of the memory. Others are queued.
+ */
 export const handshakesMax = (): number => countWithin(1 / 16, 80_000);
 /**
- * While others wait: maximum duration of a handshake, and how long a client may take to begin it. Pauses count here, or
- * clients that keep the server busy could also keep every slot.
+ * These shorter timeouts apply while all slots are taken and connections are queued. The first is for the whole
+ * handshake, and the second for the client's first byte. Time spent paused by the throttle counts here, because clients
+ * that keep the server busy could otherwise hold every slot.
  */
 export const handshakeUnderLoadMaxMs = 3_000;
 export const helloUnderLoadMaxMs = 1_000;
 /** Handshakes aborted per event loop tick. */
 export const abortedPerTick = 100;
-/** Connections waiting for their handshake, at 4 KB each; further ones are closed. */
+/** The limit on connections that wait for their handshake, at 4 KB each. Further connections are closed. */
 export const waitingMax = (): number => countWithin(1 / 32, 4_000);
 /**
  * Handshakes begun per event loop tick: each takes about a millisecond in total, and there are thousands

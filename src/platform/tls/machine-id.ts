@@ -1,8 +1,9 @@
-// A shared CA gives each machine an ID, `m1/9f2c41d07a3e5b68`, which is the OU of its certificates and stays through
-// renewals. So a machine can be revoked even if it renews meanwhile, and without revoking a successor of the same name.
+// A shared CA gives each machine an ID such as `m1/9f2c41d07a3e5b68`. The ID is the OU of the machine's certificates
+// and does not change on renewal. Revoking the ID therefore also covers certificates that were renewed in the meantime,
+// but not those of a later machine with the same name.
 import { createHash, type X509Certificate } from "node:crypto";
 
-/** Undefined for certificates of clients, of an offline CA, and of earlier releases. */
+/** Returns undefined for client certificates, and for those issued by an offline CA or by an earlier release. */
 export function findMachineId({ subject }: X509Certificate): string | undefined {
   return subject?.match(/(?<=^OU=).*/gm)?.find(isMachineId);
 }

@@ -3,9 +3,9 @@ import { getCiphers, type SecureVersion } from "node:tls";
 
 interface ProtocolSettings {
   readonly minVersion: "TLS1.2" | "TLS1.3";
-  /** Empty: the newest supported. */
+  /** An empty string selects the newest supported version. */
   readonly maxVersion: "" | "TLS1.2" | "TLS1.3";
-  /** IANA names, in order of preference; those of TLS 1.3 are not configurable, as in Go. Empty: a safe default. */
+  /** IANA names in order of preference, or an empty list for safe defaults. As in Go, TLS 1.3 is not affected. */
   readonly cipherSuites: readonly string[];
 }
 
@@ -17,17 +17,19 @@ export interface ProtocolOptions {
   readonly ecdhCurve: string;
 }
 
-/** AES-128 first, as in Go's servers: the others are no safer here, but slower. */
+/** The TLS 1.3 suites. AES-128 comes first, as in Go's servers, because the others are slower and no safer here. */
 const newSuites = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"];
 
 /**
- * In the order of Go's servers. By default Node chooses P-384, which costs a server three times as much as the rest of
- * a handshake. Of the groups before the slash, one for which the client already sent a key is chosen, which saves a
- * round trip.
+ * The key exchange groups, in the order of Go's servers. By default Node chooses P-384, which costs a server three
+ * times as much as the rest of a handshake. Among the groups before the slash, OpenSSL prefers one for which the client
+ * has already sent a key share, which saves a round trip.
  */
 const keyExchanges = "X25519MLKEM768:X25519:P-256/P-384:P-521";
 
-/** For TLS 1.2: forward secrecy and authenticated encryption, and the fallbacks of Go's clients. */
+/**
+ * The default TLS 1.2 suites all have forward secrecy. AEAD suites come first, then the CBC fallbacks of Go's clients.
+ */
 const defaultSuites = [
   "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
   "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
@@ -71,7 +73,8 @@ function missingSuites(names: readonly string[]): string[] {
 }
 
 /**
- * `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` is `ECDHE-RSA-AES128-GCM-SHA256`; a key exchange with RSA alone is not named.
+ * Converts an IANA name to OpenSSL's, for example `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` to
+ * `ECDHE-RSA-AES128-GCM-SHA256`. OpenSSL's names omit a plain RSA key exchange.
  */
 function openSslName(name: string): string {
   return name

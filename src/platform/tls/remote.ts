@@ -3,18 +3,18 @@ import type { TLSSocket } from "node:tls";
 import { canonicalHost } from "../address/index.ts";
 import { parseSans } from "./certificate-names.ts";
 
-/** A closed socket no longer knows its address. */
+/** A socket with a copy of its remote address, which the socket no longer reports once it is closed. */
 export interface Remote {
   readonly socket: TLSSocket;
-  /** undefined for a unix socket */
+  /** The address is undefined for a unix socket. */
   readonly address: string | undefined;
   readonly port: number | undefined;
 }
 
-/** For the log. Plain data, as it may come from another thread. */
+/** Describes the remote side for the log. It is plain data, because it may come from another thread. */
 export interface RemoteDescription extends Omit<Remote, "socket"> {
   readonly serverName: string | undefined;
-  /** undefined without a certificate */
+  /** The SANs of the remote certificate, or undefined if there is no certificate. */
   readonly sans: ReturnType<typeof parseSans> | undefined;
 }
 

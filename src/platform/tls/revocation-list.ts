@@ -10,7 +10,7 @@ import { listIgnoredBlocks, pemBlocks, type TlsFile, TlsFileError } from "../pem
 import { type DerValue, derTag, derTime, derValueAt, derValuesIn } from "../x509/index.ts";
 
 export interface RevocationList {
-  /** In upper-case hexadecimal without leading zeros, each with the encoded names of the issuers that list it. */
+  /** Maps each revoked serial number (upper-case hex, no leading zeros) to the encoded names of the CRLs' issuers. */
   readonly serials: ReadonlyMap<string, readonly string[]>;
   /** When the issuer planned to publish the next list; the earliest of several lists. */
   readonly nextUpdate: Date | undefined;

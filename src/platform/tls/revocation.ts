@@ -1,4 +1,4 @@
-// Whether a verified peer has lost its access: by a CRL, or by the removal of its CA from the trusted ones.
+// Checks whether a verified peer has lost its access, because a CRL revokes it or its CA is no longer trusted.
 import { type Certificate, isSelfIssued, isSignedBy, type TrustStore, type VerifiedPeer } from "../x509/index.ts";
 import type { Credentials } from "./credentials.ts";
 import { deriveMachineSerial, findMachineId } from "./machine-id.ts";
@@ -9,14 +9,14 @@ interface CaSummary {
   readonly serial: string;
   readonly issuerId: string;
   readonly subjectId: string;
-  /** One character per byte. */
+  /** The encoded SubjectPublicKeyInfo, as a latin1 string. */
   readonly publicKeyInfo: string;
   readonly above: readonly CaSummary[];
 }
 
-/** What is kept of a peer's certificates while its connection is open. Plain data. */
+/** The facts about a peer's certificates that later revocation checks need. It can be sent between threads. */
 export interface PeerSummary {
-  /** Serial numbers. */
+  /** The serial numbers of the certificates that the peer sent. */
   readonly presented: readonly string[];
   readonly machine: { readonly id: string; readonly serial: string } | undefined;
   /** The trusted CA of each chain. */
@@ -32,13 +32,14 @@ export function summarizePeer({ presented, chains }: VerifiedPeer, trust: TrustS
   };
 }
 
-/** One entry for each certificate of a trust store, which holds the keys. */
+/** Caches the summary of each trusted CA for as long as its trust store references the certificate. */
 const described = new WeakMap<Certificate, CaSummary>();
 
 function describeCa(ca: Certificate, trust: TrustStore): CaSummary {
   const known = described.get(ca);
   if (known !== undefined) return known;
-  // Nobody revokes a root, and some CAs give their first certificate the serial number of the root.
+  // A root's serial number is left out. Roots are not revoked by CRL, and some CAs give their first certificate the
+  // same serial number as the root.
   const isRoot = isSelfIssued(ca) && isSignedBy(ca, ca);
   const own = {
     serial: isRoot ? "" : ca.serial,
@@ -47,7 +48,7 @@ function describeCa(ca: Certificate, trust: TrustStore): CaSummary {
     publicKeyInfo: ca.publicKeyInfo.toString("latin1"),
     above: [],
   };
-  // CAs that have signed each other end here.
+  // Caching the incomplete summary first ends the recursion for CAs that have cross-signed each other.
   described.set(ca, own);
   if (isRoot) return own;
   const issuers = trust.findBySubject(ca.issuer.id).usable.filter((issuer) => isSignedBy(ca, issuer));
@@ -57,8 +58,9 @@ function describeCa(ca: Certificate, trust: TrustStore): CaSummary {
 }
 
 /**
- * As in etcd, a certificate that the peer has sent is revoked if its serial number is in any list. A trusted CA is
- * revoked only by a list of its issuer, and only if the peer has no other chain.
+ * Returns the reason why the peer has lost its access, or undefined. As in etcd, a certificate that the peer sent is
+ * revoked if any CRL lists its serial number. A trusted CA is revoked only by a CRL of its own issuer, and the peer is
+ * then rejected only if it has no other valid chain.
  */
 export function checkRevoked(
   { presented, machine, anchors }: PeerSummary,

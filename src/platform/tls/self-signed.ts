@@ -11,7 +11,7 @@ import { issueCertificate, type SubjectParts } from "./issue-certificate.ts";
 
 const dayMs = 24 * 3_600_000;
 const subject: SubjectParts = [["O", "etcd"]];
-/** This machine's clock may be ahead of others. */
+/** Certificates are backdated because this machine's clock may be ahead of the clocks of others. */
 const backdatedMs = 3_600_000;
 
 interface SelfSignedOptions {
@@ -58,7 +58,7 @@ function filesIn(directory: string): SelfSignedFiles {
   return { cert: join(directory, "cert.pem"), key: join(directory, "key.pem") };
 }
 
-/** undefined if there is no usable one; after a crash the key may belong to another certificate. */
+/** Returns undefined if there is no usable certificate. After a crash, for example, the key may not match it. */
 async function certificateIn({ cert, key }: SelfSignedFiles): Promise<X509Certificate | undefined> {
   try {
     const [certBytes, keyBytes] = [await readFile(cert), await readFile(key)];
@@ -69,7 +69,7 @@ async function certificateIn({ cert, key }: SelfSignedFiles): Promise<X509Certif
   }
 }
 
-/** After two thirds of its lifetime. */
+/** A certificate is due for renewal after two thirds of its lifetime. */
 function isDue({ validFromDate, validToDate }: X509Certificate, nowMs: number): boolean {
   const fromMs = validFromDate.getTime();
   return nowMs - fromMs > ((validToDate.getTime() - fromMs) * 2) / 3;

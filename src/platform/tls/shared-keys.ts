@@ -3,11 +3,11 @@ import type { Logger } from "../base/index.ts";
 import type { TlsFile } from "../pem/index.ts";
 import type { TlsFiles } from "./credentials.ts";
 
-/** Bits of a mode. */
+/** The read permission bits of a file mode. */
 const readByGroup = 0o040;
 const readByOthers = 0o004;
 
-/** Warns about private keys that other users can read. The mode is the operator's: other programs may share a key. */
+/** Warns about private keys that other users can read. The mode is not changed, as other programs may share the key. */
 export async function warnAboutSharedKeys({ key, clientKey }: TlsFiles, logger: Logger): Promise<void> {
   for (const file of [key, clientKey]) {
     // A missing file is reported when it is read.

@@ -12,14 +12,14 @@ const dayMs = 24 * 3_600_000;
 /** A certificate or CRL with its validity period. */
 interface ValidityPeriod {
   readonly file: TlsFile;
-  /** `the certificate (CN=m1)` */
+  /** A description for log messages, such as `the certificate (CN=m1)`. */
   readonly what: string;
   readonly from?: Date;
   readonly end: Date;
 }
 
 interface ValidityOptions {
-  /** Outgoing connections to members use the listener's certificate, unless they have their own. */
+  /** A member also connects to other members, so its certificate for outgoing connections must allow clientAuth. */
   readonly isMember: boolean;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -15,7 +15,7 @@ export type SignatureAlgorithm =
       readonly kind: "supported";
       readonly keyType: KeyKind["type"];
       readonly hash: string | null;
-      /** Only for RSA-PSS. */
+      /** The salt length, which is set only for RSA-PSS. */
       readonly saltBytes?: number;
     }
   | { readonly kind: "insecure" | "unsupported"; readonly name: string };
@@ -28,7 +28,7 @@ const ed25519Oid = "1.3.101.112";
 const rsaPssOid = "1.2.840.113549.1.1.10";
 const mgf1Oid = "1.2.840.113549.1.1.8";
 
-/** The parameters are encoded, in hexadecimal; empty if there are none. */
+/** Reads an AlgorithmIdentifier. `parameters` is their DER encoding in hexadecimal, or empty if there are none. */
 function readAlgorithm(reader: DerReader): { readonly oid: string; readonly parameters: string } {
   return { oid: reader.oid(), parameters: reader.isAtEnd ? "" : reader.encoded().toString("hex") };
 }
@@ -89,7 +89,10 @@ export function parseSignatureAlgorithm(identifier: Buffer): SignatureAlgorithm 
   return { kind: "supported", keyType: "rsa", hash: `sha${bits}`, saltBytes: bits / 8 };
 }
 
-/** RFC 4055, 3.1. Go supports a mask with the same hash, and a salt as long as the hash. */
+/**
+ * Returns the hash size in RSA-PSS parameters (RFC 4055, 3.1), or undefined if Go does not support them. Go requires
+ * the mask to use the same hash, and the salt to be as long as the hash.
+ */
 function findPssHashBits(parameters: Buffer): number | undefined {
   const readHashBits = (reader: DerReader) => {
     const { oid, parameters: rest } = readAlgorithm(reader.enter());
@@ -107,7 +110,7 @@ function findPssHashBits(parameters: Buffer): number | undefined {
   }
 }
 
-/** Why Go verifies no signature with this key. */
+/** Returns the reason why Go would refuse to verify signatures with this key, or undefined if there is none. */
 export function findSigningKeyProblem(key: KeyKind): string | undefined {
   if (key.type !== "rsa") return undefined;
   if (key.bits < rsaBitsMin) return `has an RSA key of ${key.bits} bits; expected at least ${rsaBitsMin}`;

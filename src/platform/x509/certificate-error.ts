@@ -1,4 +1,4 @@
-/** Each reason with the text that Go has for it, which operators know from etcd's own tools. */
+/** Go's error text for each problem. Operators know these texts from upstream's tools. */
 const goTexts = {
   malformed: "malformed certificate",
   "unsupported-key": "unsupported public key",
@@ -21,7 +21,7 @@ export type CertificateProblem = keyof typeof goTexts;
 export class CertificateError extends Error {
   override readonly name = "CertificateError";
   readonly problem: CertificateProblem;
-  /** The message for users of etcd's tools: it begins with Go's. */
+  /** The message for the command-line tools. It begins with the text that Go has for the problem. */
   readonly goMessage: string;
 
   constructor(problem: CertificateProblem, message: string, goText = `${goTexts[problem]}: ${message}`) {

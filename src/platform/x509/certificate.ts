@@ -100,11 +100,14 @@ function decodePublicKey(x509: X509Certificate): KeyObject {
   }
 }
 
-/** `subject.id` of an encoded certificate, at a hundredth of the cost of parsing it. @throws {SyntaxError} */
+/**
+ * Reads only `subject.id` from an encoded certificate, at a hundredth of the cost of parsing it.
+ * @throws {SyntaxError}
+ */
 export function readSubjectId(der: Buffer): string {
   const reader = new DerReader(der).enter().enter();
   reader.optional(0xa0);
-  // Serial number, algorithm, issuer and validity.
+  // Skip the serial number, the algorithm, the issuer and the validity.
   for (let field = 0; field < 4; field++) reader.any();
   return reader.content(derTag.sequence).toString("latin1");
 }
@@ -123,7 +126,7 @@ export function allowsUsage(extendedKeyUsages: readonly string[] | undefined, us
   return extendedKeyUsages.includes(usageIds[usage]) || extendedKeyUsages.includes(usageIds.any);
 }
 
-/** One line, from a name as X509Certificate has it: `CN=etcd-1, O=example`. */
+/** Formats a multi-line name from X509Certificate as one line, such as `CN=etcd-1, O=example`. */
 export function formatSubject(distinguishedName: string | undefined): string {
   return (distinguishedName ?? "").split("\n").filter(Boolean).join(", ") || "empty name";
 }

@@ -7,7 +7,7 @@ import { CertificateError, type CertificateProblem } from "./certificate-error.t
 import { issuerChecksMax } from "./limits.ts";
 import type { TrustStore } from "./trust-store.ts";
 
-/** From the leaf to a trusted certificate, which may be the leaf itself. */
+/** A chain runs from the leaf to a trusted certificate, which may be the leaf itself. */
 export type Chain = readonly Certificate[];
 
 export class ChainSearch {
@@ -15,7 +15,7 @@ export class ChainSearch {
   readonly #trust: TrustStore;
   readonly #nowMs: number;
   #issuerChecks = 0;
-  /** The most specific reason why a path has ended. */
+  /** The most specific reason so far why a path did not reach a trusted certificate. */
   #failure: CertificateError | undefined;
 
   /** @param presented - The leaf, then any other certificates that the remote side sent. */
@@ -28,7 +28,10 @@ export class ChainSearch {
     this.#nowMs = nowMs;
   }
 
-  /** At least one. @throws {CertificateError} */
+  /**
+   * Returns the chains from the leaf to a trusted certificate.
+   * @throws {CertificateError} if there is none
+   */
   findChains(): Chain[] {
     const leaf = this.#presented[0]!;
     const error = this.#checkAlone(leaf);
@@ -124,7 +127,7 @@ export class ChainSearch {
     const isEarly = this.#nowMs < notBefore.getTime();
     if (!isEarly && this.#nowMs <= notAfter.getTime()) return undefined;
     const limit = isEarly ? `is valid only from ${notBefore.toISOString()}` : `expired on ${notAfter.toISOString()}`;
-    // Valid certificates fail if a clock is wrong.
+    // The message includes the system time, because a wrong clock makes valid certificates fail.
     return this.reject("validity", certificate, `${limit}; the system time is ${new Date(this.#nowMs).toISOString()}`);
   }
 }
@@ -133,14 +136,14 @@ function isOtherIssuer(candidate: Certificate, child: Certificate): boolean {
   return candidate.subject.id === child.issuer.id && !isSameEntity(candidate, child);
 }
 
-/** Equal key identifiers first, then issuers for which one of the two is missing. */
+/** Orders issuers by how their key identifier compares with the child's: equal, missing on one side, and different. */
 function sortByKeyId(issuers: readonly Certificate[], { authorityKeyId = "" }: Certificate): Certificate[] {
   const rank = ({ subjectKeyId = "" }: Certificate) =>
     subjectKeyId === authorityKeyId ? 0 : subjectKeyId === "" || authorityKeyId === "" ? 1 : 2;
   return issuers.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** A chain has each entity once, or cross-signed CAs would form a loop. */
+/** An entity may occur only once in a chain, because cross-signed CAs would otherwise form a loop. */
 function isSameEntity(a: Certificate, b: Certificate): boolean {
   return a.subject.id === b.subject.id && a.publicKeyInfo.equals(b.publicKeyInfo) && isDeepStrictEqual(a.sans, b.sans);
 }

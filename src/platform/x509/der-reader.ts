@@ -2,7 +2,7 @@ import { type DerValue, derTag, derValueAt } from "./der.ts";
 
 const largestArc = 2 ** 31 - 1;
 
-/** Reads the values of a constructed value in order. Every method throws a SyntaxError if the next one does not fit. */
+/** Reads the elements of a constructed DER value in order. An invalid or unexpected element causes a SyntaxError. */
 export class DerReader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -51,7 +51,7 @@ export class DerReader {
     return values;
   }
 
-  /** A BOOLEAN with the default FALSE. */
+  /** Reads an optional BOOLEAN, and returns false if it is absent. */
   flag(): boolean {
     const content = this.optional(derTag.boolean);
     if (content === undefined) return false;

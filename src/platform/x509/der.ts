@@ -2,7 +2,7 @@
 
 export interface DerValue {
   readonly tag: number;
-  /** Without tag and length. */
+  /** The bytes of the value, without its tag and length. */
   readonly content: Buffer;
   /** Start of the next value. */
   readonly end: number;
@@ -48,7 +48,10 @@ export function derValueAt(bytes: Buffer, at: number): DerValue {
   return { tag, content: bytes.subarray(start, end), end };
 }
 
-/** The values in a SEQUENCE or another constructed value. @throws {SyntaxError} */
+/**
+ * The values in a SEQUENCE or another constructed value.
+ * @throws {SyntaxError}
+ */
 export function* derValuesIn(content: Buffer): Generator<DerValue> {
   for (let at = 0; at < content.length; ) {
     const value = derValueAt(content, at);
@@ -63,7 +66,10 @@ const timeShapes: Readonly<Record<number, RegExp>> = {
   [derTag.generalizedTime]: /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(?:Z|(?!.0000)([+-]\d\d)(\d\d))$/,
 };
 
-/** A UTCTime or GeneralizedTime (RFC 5280, 4.1.2.5). @throws {SyntaxError} */
+/**
+ * A UTCTime or GeneralizedTime (RFC 5280, 4.1.2.5).
+ * @throws {SyntaxError}
+ */
 export function derTime({ tag, content }: DerValue): Date {
   const parts = timeShapes[tag]?.exec(content.toString("latin1"));
   if (!parts) throw new SyntaxError("invalid time value");
@@ -71,7 +77,7 @@ export function derTime({ tag, content }: DerValue): Date {
   const century = year.length === 4 ? "" : Number(year) < 50 ? "20" : "19";
   const local = `${century}${year}-${month}-${day}T${hour}:${minute}:${second}`;
   const time = new Date(local + (offsetHours === undefined ? "Z" : `${offsetHours}:${offsetMinutes}`));
-  // Date turns 30 February into a day in March.
+  // Date accepts 30 February as a day in March, so the result is compared with the input.
   const isReal = !Number.isNaN(time.getTime()) && new Date(`${local}Z`).toISOString().startsWith(local);
   if (!isReal) throw new SyntaxError("invalid time value");
   return time;

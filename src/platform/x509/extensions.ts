@@ -8,10 +8,10 @@ import { type AlternativeNames, generalNameTag, readGeneralNames } from "./gener
 import { type NameConstraints, readNameConstraints } from "./name-constraints.ts";
 import { parseUriHost } from "./name-syntax.ts";
 
-/** Policies are their encoded identifiers, in hexadecimal. */
+/** The parsed extensions. A policy is represented by its encoded object identifier in hexadecimal. */
 export interface Extensions {
   readonly basicConstraints?: { readonly isCa: boolean; readonly pathLengthMax: number };
-  /** A key usage without any usage restricts nothing. */
+  /** True if the key usage forbids signing certificates. A key usage with no bits set forbids nothing. */
   readonly lacksCertSign?: boolean;
   readonly extendedKeyUsages?: readonly string[];
   readonly sans?: AlternativeNames;
@@ -101,7 +101,7 @@ export function readExtensions(list: DerReader): Extensions {
   return found;
 }
 
-/** Nine bits, the first one highest; keyCertSign is the sixth. */
+/** KeyUsage has nine bits, starting at the most significant bit of the first byte. keyCertSign is the sixth. */
 function readKeyUsage(value: DerReader): Extensions {
   const [first = 0, second = 0] = value.bits().bytes;
   return { lacksCertSign: (first !== 0 || second >= 0x80) && (first & 0x04) === 0 };

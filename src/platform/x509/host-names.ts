@@ -14,7 +14,7 @@ export function matchesHostName({ dnsNames, ipAddresses }: HostNames, host: stri
   return dnsNames.some((pattern) => matchesPattern(pattern.toLowerCase(), name));
 }
 
-/** A wildcard matches one label. Names that are no host names, such as `a:b`, match only themselves. */
+/** A wildcard matches exactly one label. A name that is not a valid host name, such as `a:b`, matches only itself. */
 function matchesPattern(pattern: string, name: string): boolean {
   const labels = name.replace(/\.$/, "").split(".");
   const wanted = pattern.split(".");

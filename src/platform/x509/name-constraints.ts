@@ -78,8 +78,9 @@ export function findForbiddenName(
 }
 
 /**
- * Go compares an address with only one network: the last that begins at or before it, without those inside another.
- * That matters if a network has host bits or the IPv6 form of IPv4. Exclusions are all compared here.
+ * Returns the one permitted network with which Go compares an address. That is the last network that starts at or
+ * before the address, ignoring networks nested in another. The choice matters if a network has host bits set or is
+ * IPv4-mapped. Excluded networks do not use this function, and are all compared.
  */
 function findNearestNetwork(address: Buffer, networks: readonly Buffer[]): Buffer | undefined {
   const { length } = address;
@@ -93,7 +94,7 @@ function findNearestNetwork(address: Buffer, networks: readonly Buffer[]): Buffe
   return outer.findLast((network) => network.subarray(0, length).compare(address) <= 0) ?? outer[0];
 }
 
-/** An IPv4 address in its IPv6 form is in no IPv4 network, and only in IPv6 networks of that form. */
+/** An IPv4-mapped IPv6 address matches no IPv4 network, and only those IPv6 networks that are IPv4-mapped too. */
 function isInNetwork(address: Buffer, network: Buffer): boolean {
   if (network.length !== 2 * address.length) return false;
   const [base, mask] = [network.subarray(0, address.length), network.subarray(address.length)];
@@ -101,7 +102,7 @@ function isInNetwork(address: Buffer, network: Buffer): boolean {
   return address.every((byte, at) => ((byte ^ base[at]!) & mask[at]!) === 0);
 }
 
-/** A wildcard is excluded if any name that it stands for is. */
+/** Returns a test of `domain` against a constraint. A wildcard is excluded if any name that it covers is excluded. */
 function matchDomain(domain: string): (constraint: string, isExclusion: boolean) => boolean {
   const name = domain.toLowerCase();
   const parent = (text: string) => /\..*/.exec(text)?.[0];

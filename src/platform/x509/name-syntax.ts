@@ -1,20 +1,20 @@
 // The syntax of the names in SANs and name constraints, as far as Go checks it.
 import { isIP } from "node:net";
 
-/** Empty, or labels of printable ASCII without a final dot. */
+/** Accepts the empty string, or labels of printable ASCII without a trailing dot. */
 export function isDomain(text: string): boolean {
   return text === "" || text.split(".").every((label) => /^[!-~]+$/.test(label));
 }
 
-/** A domain, or with a leading dot its subdomains. */
+/** A constraint is a domain, with a leading dot if it covers only the subdomains. */
 export function isDomainConstraint(text: string): boolean {
   return text !== "." && isDomain(text.replace(/^\./, ""));
 }
 
 interface Mailbox {
-  /** Without quotes and escapes. */
+  /** The part before the "@", with quotes and escapes removed. */
   readonly local: string;
-  /** In lower case. */
+  /** The part after the "@", in lower case. */
   readonly domain: string;
 }
 

@@ -2,10 +2,10 @@
 // explicit one, and only the deepest level of the policy tree is needed.
 import { type Certificate, isSelfIssued } from "./certificate.ts";
 
-/** 2.5.29.32.0 */
+/** The encoding of the object identifier 2.5.29.32.0. */
 const anyPolicy = "551d2000";
 
-/** The valid policies of one level, each with those that satisfy it in the next certificate. */
+/** One level of the policy tree. It maps each valid policy to the policies that satisfy it in the next certificate. */
 type PolicyLevel = Map<string, readonly string[]>;
 
 /** @param chain - From the leaf to the trusted certificate, whose policies do not count. */
@@ -13,7 +13,8 @@ export function hasValidPolicies(chain: readonly Certificate[]): boolean {
   if (chain.length === 1) return true;
   const leaf = chain[0]!;
   let level: PolicyLevel = new Map([[anyPolicy, [anyPolicy]]]);
-  // Certificates that may follow before a policy is required, mapping is inhibited, and anyPolicy is ignored.
+  // These count how many more certificates may follow before, respectively, an explicit policy is required, policy
+  // mapping is inhibited, and anyPolicy is ignored.
   let [explicit, mapping, any] = [chain.length, chain.length, chain.length];
   let hasPolicies = true;
   for (const ca of chain.slice(1, -1).reverse()) {

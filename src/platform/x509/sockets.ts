@@ -4,7 +4,10 @@ import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import type { VerifiedPeer } from "./verify-peer.ts";
 
-/** The leaf first; empty if the peer sent none. Call it once: Node removes the chain from the connection. */
+/**
+ * Returns the certificates that the peer sent, starting with the leaf. Call it only once per socket, because Node
+ * removes the chain from the connection.
+ */
 export function takePresented(socket: TLSSocket): X509Certificate[] {
   const presented: X509Certificate[] = [];
   for (let next = socket.getPeerX509Certificate(); next !== undefined; next = next.issuerCertificate) {
@@ -24,7 +27,7 @@ export function markVerified(socket: TLSSocket, { chains }: VerifiedPeer): void 
   );
 }
 
-/** For a connection whose certificate another thread has verified. */
+/** Records the CNs of a verified chain. Call it directly if another thread has verified the certificate. */
 export function setVerifiedCommonNames(socket: object, names: readonly (string | undefined)[]): void {
   commonNames.set(socket, names);
 }

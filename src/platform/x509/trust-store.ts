@@ -5,15 +5,15 @@ import { type Certificate, parseCertificate, readSubjectId } from "./certificate
 /** The trusted certificates with one subject. */
 interface Trusted {
   readonly usable: readonly Certificate[];
-  /** Why another one of them cannot be parsed. */
+  /** The parse error, if a further certificate with this subject cannot be parsed. */
   readonly malformed: string | undefined;
 }
 
 const none: Trusted = { usable: [], malformed: undefined };
 
-/** Trusted certificates. Each is parsed when a chain first needs it: a machine has about 150. */
+/** A set of trusted certificates. Each is parsed only when a chain first needs it, because a machine has about 150. */
 export class TrustStore {
-  /** For messages: `ca.pem (--trusted-ca-file)`. */
+  /** Names the origin of the certificates in messages, for example `ca.pem (--trusted-ca-file)`. */
   readonly source: string;
   readonly #load: () => readonly Buffer[];
   #encoded: Map<string, Buffer[]> | undefined;
@@ -28,7 +28,7 @@ export class TrustStore {
     return new TrustStore(() => readNodeCas("system"), "this machine's trust store");
   }
 
-  /** For public services: also the CAs that come with Node, as a container may have none. */
+  /** Trusts the machine's CAs and those bundled with Node, as a container may have none. Use it for public services. */
   static public(): TrustStore {
     return new TrustStore(() => [...readNodeCas("system"), ...readNodeCas("default")], "this machine's trust store");
   }
@@ -67,7 +67,7 @@ function indexBySubject(certificates: readonly Buffer[]): Map<string, Buffer[]> 
       const known = index.get(id) ?? [];
       if (!known.some((other) => other.equals(der))) index.set(id, [...known, der]);
     } catch (error) {
-      // OpenSSL also reads BER. No chain can lead to such a certificate.
+      // OpenSSL also accepts certificates in BER. They are skipped, because no chain can lead to one.
       if (!(error instanceof SyntaxError)) throw error;
     }
   }

@@ -1,4 +1,4 @@
-// Verifies the certificates of a TLS peer with the decisions of Go's crypto/tls and crypto/x509.
+// Verifies the certificates of a TLS peer, following the rules of Go's crypto/tls and crypto/x509.
 import type { X509Certificate } from "node:crypto";
 import { formatIp, parseIp } from "../address/index.ts";
 import { findSigningKeyProblem } from "./algorithms.ts";
@@ -22,11 +22,14 @@ interface VerifyOptions {
 export interface VerifiedPeer {
   /** The leaf, then the other certificates that the peer sent. These need not be in any chain. */
   readonly presented: readonly Certificate[];
-  /** At least one. */
+  /** The valid chains, of which there is at least one. */
   readonly chains: readonly Chain[];
 }
 
-/** @param sent - At least the leaf. @throws {CertificateError} */
+/**
+ * @param sent - The peer's certificates, starting with the leaf. The list must not be empty.
+ * @throws {CertificateError}
+ */
 export function verifyPeer(sent: readonly X509Certificate[], options: VerifyOptions): VerifiedPeer {
   const presented = sent.map(parsePresented);
   const leaf = presented[0]!;

@@ -1,18 +1,18 @@
 import { type Command, commandPath, flagsOf } from "../command.ts";
 import { type Flag, valueWhenBare } from "../flag.ts";
 
-/** What can follow a command, for all commands shown by help. */
+/** The subcommands, flags and operands that completion offers after one command. */
 export interface Outline {
-  /** `etcdctl member add` */
+  /** The full name of the command, such as `etcdctl member add`. */
   readonly path: string;
   readonly commands: readonly Command[];
-  /** In the order of their names. */
+  /** The visible flags, including inherited ones, sorted by name. */
   readonly flags: readonly Flag[];
   /** Words that can be operands. */
   readonly choices: readonly string[];
 }
 
-/** The program first, then each command after its parent. */
+/** Lists the outlines of a command and all visible commands below it, each parent before its subcommands. */
 export function listOutlines(path: readonly Command[]): Outline[] {
   const command = path.at(-1)!;
   const commands = (command.commands ?? []).filter(({ hidden }) => !hidden);
@@ -34,8 +34,8 @@ interface Completed {
   readonly name: string;
   readonly valued: readonly ValuedFlag[];
   /**
-   * Positions of flags with values, as a pattern of command and word: `*" --write-out"|*" -w"|"etcdctl make-mirror
-   * --prefix"`.
+   * A shell pattern that matches "<command> <word>" if the word is a flag that takes a value, for example
+   * `*" --write-out"|*" -w"|"etcdctl make-mirror --prefix"`.
    */
   readonly valuedPattern: string;
   /** All commands except the program itself, as a pattern. */
@@ -60,7 +60,7 @@ export function completed(root: Command): Completed {
 /** A flag that needs a value. */
 interface ValuedFlag {
   readonly flag: Flag;
-  /** The command to which this applies, if the flag differs between commands; undefined: all. */
+  /** The command that this entry is for, or undefined if the flag is the same in all commands that have it. */
   readonly path: string | undefined;
 }
 
@@ -75,19 +75,19 @@ export function flagsWithValues(outlines: readonly Outline[]): ValuedFlag[] {
   });
 }
 
-/** The word, after its command if that matters: `--write-out`, `-w`, `etcdctl make-mirror --prefix`. */
+/** Lists a flag's spellings, prefixed with its command if it has one: `-w`, `etcdctl make-mirror --prefix`. */
 export function listPlaces({ flag, path }: ValuedFlag): string[] {
   return spellings(flag).map((text) => (path === undefined ? text : `${path} ${text}`));
 }
 
-/** Pattern of a position, for bash and zsh. */
+/** Returns the `case` pattern for bash and zsh that matches "<command> <flag>". */
 export function formatPattern(valued: ValuedFlag): string {
   return listPlaces(valued)
     .map((place) => (valued.path === undefined ? `*" ${place}"` : `"${place}"`))
     .join("|");
 }
 
-/** `--write-out` and `-w` */
+/** Returns the long and short forms of a flag, such as `--write-out` and `-w`. */
 export function spellings({ name, short }: Flag): string[] {
   return short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`];
 }

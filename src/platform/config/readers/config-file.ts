@@ -10,8 +10,8 @@ export const configFileBytesMax = 1024 * 1024;
 export type ReadFile = (path: string) => Promise<Uint8Array>;
 
 /**
- * Determines the style by the first line that only one of them can have: an assignment for environment style, a key or
- * mark of YAML for the other. Other lines are ignored, as by systemd. The file's name does not matter.
+ * Detects whether a file is YAML or in environment style, regardless of its name. The first line that is either an
+ * assignment or YAML syntax decides. Other lines are skipped, as systemd skips them.
  */
 export function configFileStyle(text: string): "yaml" | "environment" {
   for (const line of text.split("\n")) {

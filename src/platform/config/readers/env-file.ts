@@ -12,8 +12,8 @@ const byteOrderMark = "\ufeff";
 export type LineReader = "systemd" | "etcd";
 
 /**
- * Any text can be read; ignored lines cause a warning. In files that a shell reads as well, `export` may precede a
- * name: systemd ignores such a line, but here it applies.
+ * Parses an environment-style file. It never fails, but warns about invalid names and unterminated quotes. Files that a
+ * shell also reads may have `export` before a name. Such a line applies unless `reader` is "systemd", which ignores it.
  */
 export function readEnvironmentFile(text: string, path: string, reader: LineReader = "etcd"): ParsedSource {
   const variables: Variable[] = [];
@@ -43,7 +43,7 @@ function withoutExport(name: string): string {
   return name.replace(/^export\s+/, "");
 }
 
-/** What to do about a line with a variable that systemd does not find. */
+/** Returns advice if systemd ignores a variable because of `export` or a byte-order mark before its name. */
 export function ignoredLineAdvice(name: string): string | undefined {
   if (validName.test(name)) return undefined;
   if (validName.test(withoutExport(name))) {

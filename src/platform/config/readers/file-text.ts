@@ -8,7 +8,7 @@ export interface FileText {
   readonly isDamaged: boolean;
 }
 
-/** Replaces invalid UTF-8. */
+/** The character that the decoder substitutes for invalid UTF-8. */
 export const replacementCharacter = "\ufffd";
 
 export function decodeFileText(bytes: Uint8Array): FileText {
@@ -24,14 +24,17 @@ export function decodeFileText(bytes: Uint8Array): FileText {
   return { text: text.replace(/\r\n?/g, "\n"), isDamaged };
 }
 
-/** The only line of a file, such as a secret of Docker. @throws {Error} if the file is neither UTF-8 nor UTF-16 */
+/**
+ * Decodes a file that contains only a password, such as a Docker secret, and removes trailing newlines.
+ * @throws {Error} if the file is neither UTF-8 nor UTF-16
+ */
 export function decodePasswordFile(bytes: Uint8Array, path: string): string {
   const { text, isDamaged } = decodeFileText(bytes);
   if (isDamaged) throw new Error(`Cannot use ${path}: it is not UTF-8; save it in that encoding`);
   return text.replace(/\n+$/, "");
 }
 
-/** Detected by the BOM, or by the zero byte that UTF-16 has for each ASCII character; text in UTF-8 has no zeros. */
+/** UTF-16 is recognized by its byte-order mark, or by the zero byte in an ASCII character. UTF-8 text has no zeros. */
 function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined)) {

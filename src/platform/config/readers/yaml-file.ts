@@ -20,9 +20,9 @@ import { redactValue } from "../settings.ts";
 import { findRow, type NamedSetting, settingByYamlPath } from "../table/settings-table.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
-/** The key of a setting that is never shown. */
+/** Matches the keys of settings whose values must never appear in a message. */
 const namesSecret = /(?:user(?:name)?|password)["']?\s*[:=]/i;
-/** Maximum number of aliases for one value. */
+/** The longest chain of YAML aliases that is followed. */
 const aliasHopsMax = 10;
 
 /**
@@ -126,7 +126,7 @@ class YamlReader {
         exitCode: 1,
       });
     }
-    // In this case upstream etcd keeps its default, as for a key without a value.
+    // For an empty URL list, upstream keeps the default, as it does for a key without a value.
     if (text === "" && findRow(named.name).kind.name === "URL list") return;
     this.#givens.push({ setting: named.name, flag: named.flag, text: normalizeScalar(text, named, node), source });
   }
@@ -144,7 +144,7 @@ class YamlReader {
     return texts.join(",");
   }
 
-  /** The node behind aliases; null and a missing value are the same. */
+  /** Follows YAML aliases to their node. Returns null for both an explicit null and a missing value. */
   #resolved(value: unknown, document: Document): Node | null {
     let node = value as Node | null;
     for (let hops = 0; isAlias(node) && hops < aliasHopsMax; hops++) {
@@ -178,7 +178,7 @@ class YamlReader {
   }
 }
 
-/** A key that is itself a list, map or alias names no setting; this text only has to say so. */
+/** Returns a key as text. A list, map or alias cannot name a setting, so it gets a placeholder for the warning. */
 function toKey(pair: Pair): string {
   return isScalar(pair.key) ? scalarText(pair.key) : "(non-scalar key)";
 }
@@ -201,7 +201,7 @@ function normalizeScalar(text: string, named: NamedSetting, node: Node): string 
   const kind = findRow(named.name).kind;
   if (kind.isSwitch === true) return yamlSwitches[text.toLowerCase()] ?? text;
   if (!isScalar(node) || typeof node.value !== "number" || kind.name === "text") return text;
-  // 8e9 or 1000.0: upstream etcd reads the file through JSON, which has only one type of number.
+  // 8e9 and 1000.0 are valid integers, because upstream converts the file to JSON, which has only one number type.
   const isWhole = /^\d+$/.test(text) || !/^[\d.]+(e\+?\d+)?$/i.test(text);
   const whole = isWhole || !Number.isSafeInteger(node.value) ? text : String(node.value);
   const isCount = kind.yamlNumberUnit !== undefined && /^\d+$/.test(whole);

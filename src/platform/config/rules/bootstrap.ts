@@ -5,9 +5,9 @@ import type { ConfigError } from "../config-error.ts";
 import { type Resolved, ruleViolation } from "./rule.ts";
 
 /**
- * The first reason why this member cannot bootstrap, or undefined. For a data directory without a member, with the
- * initial cluster that discovery has found, if any. Advertised URLs may be written differently than in initial-cluster
- * if `lookup` shows that their hosts are the same machine.
+ * Returns the first reason why this member cannot bootstrap, or undefined. Call it only if the data directory has no
+ * member, and after discovery, if used, has filled in the initial cluster. The advertised URLs may differ from those in
+ * initial-cluster as long as `lookup` resolves them to the same addresses.
  */
 export async function bootstrapError(resolved: Resolved, lookup: LookupHost): Promise<ConfigError | undefined> {
   const { settings } = resolved;

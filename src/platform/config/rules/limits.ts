@@ -39,7 +39,7 @@ const tracingSamples: Rule = (resolved) => {
   const samples = resolved.settings.distributedTracingSamplesPerMillion;
   if (!resolved.settings.enableDistributedTracing) return [];
   if (samples >= 0 && samples <= tracingSamplesMax) return [];
-  // The spelling is etcd's own.
+  // The misspelling "configurition" is copied from upstream's message.
   const reason = `distributed tracing configurition is not valid: (the sampling rate must be between 0 and ${tracingSamplesMax}, is ${samples})`;
   const allowed = `0 to ${tracingSamplesMax}`;
   return [ruleViolation(resolved, ["distributedTracingSamplesPerMillion"], { reason, allowed })];

@@ -24,8 +24,8 @@ interface Violation {
 }
 
 /**
- * The error of a rule. It names the first of its settings that was given, as a default is not what the operator has to
- * change.
+ * Creates the error for a violated rule. It names the first of `names` that was given explicitly, because that is more
+ * likely than a default to be what the operator has to change.
  */
 export function ruleViolation(
   resolved: Resolved,
@@ -45,7 +45,7 @@ export function ruleViolation(
   });
 }
 
-/** The odd value may belong to another setting than the one that is named. */
+/** Looks for leftover syntax in all settings of a rule, because the cause may not be the one that the error names. */
 function leftoverAmong({ provenance }: Resolved, names: readonly SettingName[]): string | undefined {
   for (const name of names) {
     const hint = findLeftoverSyntax(provenance[name].given);

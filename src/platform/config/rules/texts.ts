@@ -11,7 +11,7 @@ const authTokenKind: Rule = (resolved) => {
   return [ruleViolation(resolved, ["authToken"], { reason: "auth: invalid auth options", allowed })];
 };
 
-/** Any other word would be a file in the working directory. */
+/** A file path must contain a slash. Otherwise a mistyped keyword would create a file in the working directory. */
 const auditLogPlace: Rule = (resolved) => {
   const { auditLog } = resolved.settings;
   const isKnown = auditLog === "" || auditLog === "journal" || auditLog === "stderr";

@@ -78,7 +78,7 @@ const allowedNames: Rule = (resolved) => {
   return [ruleViolation(resolved, ["peerCertAllowedCn", "peerCertAllowedHostname"], { reason, allowed })];
 };
 
-/** As Go prints a list with %q. */
+/** Formats a list as Go does with %q. */
 function listed(names: readonly string[]): string {
   return `[${names.map((name) => JSON.stringify(name)).join(" ")}]`;
 }
@@ -97,7 +97,7 @@ const versions: Rule = (resolved) => {
   return [];
 };
 
-/** A self-signed certificate that is never valid. */
+/** Rejects a validity of zero years, with which a self-signed certificate would expire immediately. */
 const selfSignedValidity: Rule = (resolved) => {
   const { autoTls, peerAutoTls, selfSignedCertValidityYears } = resolved.settings;
   if (selfSignedCertValidityYears > 0 || !(autoTls || peerAutoTls)) return [];

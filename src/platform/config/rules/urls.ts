@@ -32,7 +32,7 @@ const advertisedWithHost: Rule = (resolved) =>
     return [ruleViolation(resolved, [name], { reason, allowed: "URLs that name a host" })];
   });
 
-/** Upstream etcd does not require this for URLs in a YAML file, and many such files rely on it. */
+/** Setting listen-client-urls requires advertise-client-urls. Upstream exempts YAML files, and many rely on that. */
 const advertiseRequired: Rule = (resolved) => {
   const { source } = resolved.provenance.listenClientUrls;
   const isExplicit = source.kind !== "default" && !(source.kind === "file" && source.style === "yaml");

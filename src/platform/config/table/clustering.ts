@@ -6,7 +6,7 @@ import { int } from "../values/numbers.ts";
 import { bool, choice, text } from "../values/texts.ts";
 import { noEffectSetting, setting } from "./setting.ts";
 
-/** How members find each other, agree and change. */
+/** Settings for bootstrapping, raft, membership changes and compatibility with other versions. */
 export const clusteringSettings = {
   initialAdvertisePeerUrls: setting({
     flag: "initial-advertise-peer-urls",

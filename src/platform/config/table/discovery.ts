@@ -2,7 +2,7 @@ import { durationMs } from "../values/duration.ts";
 import { bool, choice, text, textList } from "../values/texts.ts";
 import { setting } from "./setting.ts";
 
-/** Finding the other members through a service: v2 URL, DNS, or (etcd 3.6) another etcd cluster. */
+/** Settings for discovering the other members through a v2 discovery URL, DNS, or another etcd cluster (etcd 3.6). */
 export const discoverySettings = {
   discovery: setting({
     flag: "discovery",

@@ -5,7 +5,7 @@ import { int, milliseconds, uint } from "../values/numbers.ts";
 import { bool, text, textSuchAs } from "../values/texts.ts";
 import { noEffectSetting, setting } from "./setting.ts";
 
-/** This program and this member: files, timing, listeners, storage. */
+/** General settings, and those for this member's files, timing, listeners and storage. */
 export const memberSettings = {
   configFile: setting({
     flag: "config-file",

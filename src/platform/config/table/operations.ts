@@ -268,7 +268,7 @@ const proxySettings = {
   }),
 };
 
-/** Monitoring and repairing a running member, and what only old clusters need. */
+/** Settings for logging, monitoring, tracing, corruption checks, proxy mode and unsafe operations. */
 export const operationsSettings = {
   ...loggingSettings,
   ...monitoringSettings,

@@ -1,7 +1,7 @@
 import type { Feature } from "../values/feature-gates.ts";
 import type { Kind } from "../values/kind.ts";
 
-/** In the order of help and docs. */
+/** The titles of the groups of settings, in the order in which the help and the docs list them. */
 export const groups = {
   general: "General",
   member: "Member",
@@ -23,7 +23,7 @@ export type Group = keyof typeof groups;
 /** An older or newer name of the same setting. */
 interface Alias {
   readonly flag: string;
-  /** Dotted path in a YAML file; the flag's name unless given. */
+  /** The dotted path of the key in a YAML file. The default is the flag's name. */
   readonly yaml?: string;
 }
 
@@ -40,12 +40,12 @@ interface NoEffect<T> {
 export interface Setting<T> {
   readonly flag: string;
   readonly kind: Kind<T>;
-  /** As a user would write it; parsed by `kind` like any given value. */
+  /** The default as a user would write it. `kind` parses it like any given value. */
   readonly default: string;
   readonly group: Group;
   /** One or two sentences without a full stop at the end; other settings are named without dashes. */
   readonly help: string;
-  /** Dotted path in a YAML file; the flag's name unless given; null if a file cannot set it. */
+  /** The dotted path of the key in a YAML file, or null if a file cannot set it. The default is the flag's name. */
   readonly yaml?: string | null;
   /** False if a variable of this name has no effect. */
   readonly environment?: false;
@@ -56,7 +56,7 @@ export interface Setting<T> {
   readonly emptyIsDefault?: true;
   /** The feature gate of etcd 3.6 that sets the same thing through the setting feature-gates. */
   readonly feature?: Feature;
-  /** Never shown in a log line or message. */
+  /** If set, the value is masked in all log lines and messages. */
   readonly secret?: true;
   readonly noEffect?: NoEffect<T>;
 }

@@ -76,8 +76,8 @@ function index(keysOf: (name: SettingName) => readonly (readonly [string, string
 }
 
 /**
- * Settings lost `experimental-` in different versions, and some never had it in builds of distributions. So a name
- * means the same with or without it.
+ * Adds or removes the prefix `experimental-`. Every setting accepts both forms, because upstream dropped the prefix in
+ * different versions for different settings, and some distributions' builds never had it.
  */
 function toggleExperimentalPrefix(key: string): string {
   const [, variable = "", experimental, rest] = /^(ETCD_)?(experimental[-_])?(.*)$/i.exec(key)!;
@@ -97,7 +97,7 @@ export const settingByVariable = index((name) =>
   findRow(name).environment === false ? [] : flagsOf(name).map((flag) => [toVariableName(flag), flag] as const),
 );
 
-/** By dotted path in a YAML file. */
+/** Looks up a setting by the dotted path of its key in a YAML file. */
 export const settingByYamlPath = index((name) => {
   const row = findRow(name);
   if (row.yaml === null) return [];

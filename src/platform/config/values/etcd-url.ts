@@ -10,7 +10,7 @@ export function parseEtcdUrl(given: string): EtcdUrl {
   return url;
 }
 
-/** Sorted and without duplicates, like etcd's lists: member IDs are hashes over this order. */
+/** Sorts URLs and removes duplicates, as etcd does. The order matters because member IDs are hashes of the list. */
 export function sortedUrls(urls: readonly EtcdUrl[]): readonly EtcdUrl[] {
   const byHref = new Map(urls.map((url) => [url.href, url]));
   return [...byHref.keys()].sort().map((href) => byHref.get(href)!);

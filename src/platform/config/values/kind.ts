@@ -3,21 +3,23 @@
  * `parse`, so a value means the same everywhere.
  */
 export interface Kind<T> {
-  /** For help and docs: "duration", "URL list". */
+  /** The name of the kind in the help and the docs, such as "duration" or "URL list". */
   readonly name: string;
-  /** Ends the error line: "allowed: …". */
+  /** Describes the valid values. Error messages print it after "allowed: ". */
   readonly allowed: string;
   /** On the command line the value may be omitted, and is then "true". */
   readonly isSwitch?: true;
-  /** Unit of a bare whole number in YAML; elsewhere the unit is written. */
+  /** The unit that a bare integer has in YAML. Other sources must state the unit. */
   readonly yamlNumberUnit?: "ns";
   /** @throws {ValueError} If the text is not such a value. */
   parse(text: string): T;
-  /** The shortest text that parses to the same value. */
+  /** Returns a canonical text that parses to the same value. */
   format(value: T): string;
 }
 
-/** A text is not a value of its kind. Converted to a ConfigError where setting and source are known. */
+/**
+ * Thrown for text that a `Kind` cannot parse. A caller that knows the setting and source turns it into a ConfigError.
+ */
 export class ValueError extends Error {
   override readonly name = "ValueError";
   /** Whether upstream etcd finds this error while it parses flags (exit code 2) or afterwards (exit code 1). */

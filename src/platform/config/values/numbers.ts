@@ -8,7 +8,7 @@ interface Range {
   readonly max: bigint;
 }
 
-/** Longest number that is parsed, so that a megabyte of digits costs nothing. */
+/** Longer texts are rejected, so that a huge number of digits cannot make parsing slow. */
 const literalCharsMax = 100;
 
 function parseInteger(text: string, range: Range): number {
@@ -24,8 +24,8 @@ function parseInteger(text: string, range: Range): number {
 }
 
 /**
- * 64-bit settings are limits and counts. A limit above 2^53 has no effect any more, so such values become the largest
- * exact number instead of being rejected or rounded.
+ * Clamps a value to the safe integers. The 64-bit settings are limits and counts, and a limit above 2^53 is never
+ * reached, so there is no need to reject such a value.
  */
 function saturated(value: bigint): number {
   const max = BigInt(Number.MAX_SAFE_INTEGER);

@@ -16,7 +16,7 @@ export function textSuchAs(allowed: string): Kind<string> {
 const trueWords = new Set(["1", "t", "T", "TRUE", "true", "True"]);
 const falseWords = new Set(["0", "f", "F", "FALSE", "false", "False"]);
 
-/** Go's ten spellings of a bool. */
+/** Accepts the same spellings as Go's strconv.ParseBool. */
 export const bool: Kind<boolean> = {
   name: "switch",
   allowed: "true or false",
@@ -40,9 +40,9 @@ export const textList: Kind<readonly string[]> = {
 interface ChoiceOptions<T> {
   /** Whether case is ignored. */
   readonly anyCase?: true;
-  /** The value for every other word, if upstream etcd accepts any. */
+  /** The value that unknown words are mapped to, for settings where upstream accepts any word. */
   readonly otherwise?: T;
-  /** Etcd's message for another word, if it finds the error only after parsing. Otherwise it is a parse error. */
+  /** Returns upstream's message for an unknown word. Set it if upstream reports the error only after parsing flags. */
   readonly unknown?: (given: string) => string;
 }
 

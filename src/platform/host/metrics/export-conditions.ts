@@ -1,7 +1,7 @@
 import type { Finding, FindingCatalog } from "../../base/index.ts";
 import type { EtcdMetrics } from "./metrics.ts";
 
-/** Gives each code of the catalog a series that is read at every scrape, so that alerts start and end by themselves. */
+/** Exports one series for each code in the catalog. It is evaluated at every scrape, so it is never out of date. */
 export function exportConditions(
   metrics: Pick<EtcdMetrics, "etcd_server_condition">,
   { catalog, list }: { readonly catalog: FindingCatalog; readonly list: () => readonly Finding[] },

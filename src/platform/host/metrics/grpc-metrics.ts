@@ -24,7 +24,7 @@ export const grpcMetrics = {
   },
 } as const satisfies MetricTable;
 
-/** Only with --metrics=extensive. */
+/** These metrics exist only with --metrics=extensive. */
 export const grpcExtensiveMetrics = {
   grpc_server_handling_seconds: {
     type: "histogram",
@@ -34,9 +34,9 @@ export const grpcExtensiveMetrics = {
   },
 } as const satisfies MetricTable;
 
-/** Description of a method; the generated descriptors fit. */
+/** The part of a generated method descriptor that the metrics need. */
 interface GrpcMethod {
-  /** Full name, `etcdserverpb.KV`. */
+  /** The fully qualified name, such as `etcdserverpb.KV`. */
   readonly service: string;
   readonly name: string;
   readonly requestStream: boolean;
@@ -48,7 +48,7 @@ interface GrpcMethodMetrics {
   readonly started: Counter;
   readonly received: Counter;
   readonly sent: Counter;
-  /** By status code, 0 to 16. */
+  /** The counters of completed calls, indexed by status code (0 to 16). */
   readonly handled: readonly Counter[];
   /** In seconds; absent unless metrics are extensive. */
   readonly handlingSeconds: Histogram | undefined;
@@ -68,7 +68,7 @@ export class GrpcMetrics {
     this.extensive = isExtensive ? createInstruments(grpcExtensiveMetrics) : undefined;
   }
 
-  /** Shows the method on the page from now on, with every code at 0. Call it once per method and keep the result. */
+  /** Creates the series of a method, with every status code at 0. Call it once per method and keep the result. */
   method(method: GrpcMethod): GrpcMethodMetrics {
     const labels = [classifyMethod(method), method.service, method.name] as const;
     const all = this.instruments;

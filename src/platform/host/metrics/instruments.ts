@@ -2,8 +2,8 @@
 // /metrics is requested.
 
 /**
- * Maximum number of label sets per family. More are counted but not kept: labels such as client-api-version come from
- * clients.
+ * The maximum number of label sets per family. Further ones get an instrument that is not exported. The limit is needed
+ * because clients choose the values of labels such as client_api_version.
  */
 export const seriesMax = 2_000;
 
@@ -53,7 +53,7 @@ export class Gauge {
   }
 }
 
-/** Counts how many values were at most each of some bounds. */
+/** Counts observed values in buckets with inclusive upper bounds. */
 export class Histogram {
   /** Upper bounds, ascending; values above the last only count in `count`. */
   readonly bounds: readonly number[];
@@ -93,7 +93,10 @@ export class Family<Labels extends readonly string[], I extends Instrument> {
     this.#make = make;
   }
 
-  /** The instrument for these values, in the order of the label names; created at first use, then shown even at 0. */
+  /**
+   * Returns the instrument for these label values, given in the order of the label names. The series is created on
+   * first use, and is then exported even while it is 0.
+   */
   labels(...values: { readonly [Index in keyof Labels]: string }): I {
     const key = values.join("\0");
     const known = this.#series.get(key);

@@ -2,14 +2,14 @@ import type { Clock, Logger } from "../../base/index.ts";
 import { LogRateLimiter } from "../log-rate-limiter.ts";
 import type { EtcdMetrics } from "./metrics.ts";
 
-/** Paths and messages may contain text that a client chose. */
+/** Logged paths and stacks are truncated, because they may contain text that a client chose. */
 const pathCharsMax = 256;
 const stackCharsMax = 4_096;
 
 interface InternalErrorDeps {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** undefined in a program without metrics. */
+  /** Programs without metrics omit this. */
   readonly metrics?: Pick<EtcdMetrics, "etcd_server_internal_errors_total">;
 }
 
@@ -36,8 +36,8 @@ export function internalErrorReporter({ clock, logger, metrics }: InternalErrorD
 }
 
 /**
- * The last resort of a proxy, which has no state that an exception could damage. A member must not use it: there an
- * uncaught exception may come from raft or from applying an entry.
+ * Keeps the process running after an uncaught exception. This is for proxies, which have no state that an exception
+ * could damage. A member must not use it, because the exception may come from raft or from applying an entry.
  */
 export function surviveUncaughtErrors(report: Report): void {
   process.on("uncaughtException", (error) => report(error));

@@ -35,7 +35,7 @@ const pageMetrics = {
 
 export type EtcdMetrics = InstrumentsOf<typeof etcdMetrics>;
 
-/** Counters of 3.4 that etcd also shows under a second name. */
+/** Fills the etcd_debugging_* metrics that etcd 3.4 exports as duplicates of other metrics. */
 function shareDuplicates(metrics: EtcdMetrics): void {
   const pairs = [
     [metrics.etcd_debugging_mvcc_range_total, metrics.etcd_mvcc_range_total],
@@ -67,12 +67,12 @@ interface MetricsOptions {
 export class Metrics {
   readonly etcd: EtcdMetrics = createInstruments(etcdMetrics);
   readonly grpc: GrpcMetrics;
-  /** When stages of requests were slow, to explain slow requests. */
+  /** Records when each stage of request processing was slow, so that slow requests can be explained. */
   readonly stages = new StageTimes();
   readonly #process = new ProcessMetrics();
   readonly #own = createInstruments(pageMetrics);
   #page: Promise<MetricsPage> | undefined;
-  /** Rendering the page takes milliseconds, and any client may ask for it. */
+  /** Concurrent scrapes share one rendering, because it takes milliseconds and any client may request it. */
   readonly #renderings = new SharedRuns<"page", Scrape>();
 
   constructor(options: MetricsOptions = {}) {
@@ -103,7 +103,7 @@ export class Metrics {
   }
 
   /**
-   * Loads the code for scrapes. A running process can no longer load it once its files are replaced by another release.
+   * Loads the code for scrapes ahead of time, because that would fail once an upgrade has replaced the program's files.
    */
   async prepare(): Promise<void> {
     this.#page ??= this.#buildPage();

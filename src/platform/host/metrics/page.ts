@@ -1,5 +1,5 @@
-// The text of /metrics: prom-client's registry formats it (escaping, content type), with values from the appliance's
-// instruments, which cost less per request than its own. Loaded at the first scrape: that takes 30 ms.
+// Renders /metrics. prom-client does the formatting, but the values come from the appliance's own instruments, which
+// cost less per request. Loading this file takes 30 ms, so it is imported lazily.
 import {
   type Metric,
   Counter as PrintedCounter,
@@ -20,7 +20,7 @@ interface Sample {
 }
 
 /**
- * Numbers in labels as Go's client formats them, so that series of appliance and upstream members are the same: 1e+06.
+ * Formats a number in a label as Go's client does (1e+06), so that appliance and upstream members have the same series.
  */
 export function goNumber(value: number): string {
   const exponent = value === 0 ? 0 : Math.floor(Math.log10(Math.abs(value)));
@@ -57,7 +57,7 @@ function listSamples(name: string, entry: PageEntry): Sample[] {
   );
 }
 
-/** Metrics of prom-client with the values of the appliance's instruments. */
+/** Creates a prom-client metric that reads its values from one of the appliance's instruments. */
 function printed(name: string, row: MetricRow, entry: PageEntry): Metric {
   const configuration = { name, help: row.help, registers: [] };
   switch (row.type) {

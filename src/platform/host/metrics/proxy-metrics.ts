@@ -1,4 +1,4 @@
-// Metrics of the proxies. etcd links them into the server, so their series at 0 are on its page too.
+// Metrics of the proxies. Upstream links the proxies into its server, so a member also exports these, with value 0.
 import { exponential, type MetricTable } from "./rows.ts";
 
 export const proxyMetrics = {

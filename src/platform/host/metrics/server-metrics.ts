@@ -1,4 +1,4 @@
-// The member itself: leadership, proposals, leases, health.
+// Metrics of the member itself, such as leadership, proposals, leases and health.
 import { exponential, type MetricTable } from "./rows.ts";
 
 export const serverMetrics = {

@@ -1,4 +1,4 @@
-// The key space, the backend, the WAL and the snapshots.
+// Metrics of the key space, the backend, the WAL and the snapshots.
 import { exponential, type MetricTable } from "./rows.ts";
 
 export const storageMetrics = {

@@ -1,4 +1,4 @@
-// The v2 API and its tree.
+// Metrics of the v2 API and the v2 store.
 import { exponential, type MetricTable } from "./rows.ts";
 
 export const v2Metrics = {
