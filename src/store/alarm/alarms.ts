@@ -10,9 +10,9 @@ const { AlarmMember, AlarmType } = etcdserverpb;
 
 export interface Alarms {
   readonly isEmpty: boolean;
-  /** Whether any member has raised it. */
+  /** Whether any member has raised an alarm of this type. */
   isActive(type: AlarmType): boolean;
-  /** Alarms of one type; NONE means all. Oldest first. */
+  /** Lists the alarms of one type, or all alarms if the type is NONE. */
   list(type: AlarmType): readonly AlarmMember[];
   /** Raises an alarm, unless it is already raised; returns it in both cases. */
   activate(memberId: bigint, type: AlarmType): readonly AlarmMember[];

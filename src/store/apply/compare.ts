@@ -13,7 +13,7 @@ import { allTxns } from "./txn-tree.ts";
 type Compare = etcdserverpb.Compare;
 const { CompareResult, CompareTarget } = etcdserverpb;
 
-/** Compares the revisions or the version of one key, without reading a page. undefined for other comparisons. */
+/** Evaluates a comparison of one key's revisions or version from the index. Returns undefined for other comparisons. */
 export function compareInIndex(compare: Compare, txn: Pick<KeyTxn, "state">): boolean | undefined {
   const { target } = compare;
   const needsPage = target === CompareTarget.VALUE || target === CompareTarget.LEASE;

@@ -1,6 +1,6 @@
-// The reads of one response that run after the request has been decided, from a held part of the history. A gRPC
-// message begins with its length, so each range is first measured. A small result is kept in memory meanwhile. A large
-// one stays in the store, and is read again as the client takes it.
+// Deferred reads fetch a response's key-values after the request's outcome is decided, from a `HeldHistory`. A gRPC
+// message begins with its length, so each range is measured first. A small result is kept in memory from that pass. A
+// large result is read from the store again as the client receives it.
 import { etcdError } from "../../platform/base/index.ts";
 import { type etcdserverpb, sizeDelimited } from "../../wire/protobuf/index.ts";
 import {
@@ -23,13 +23,13 @@ type RangeRequest = etcdserverpb.RangeRequest;
 
 /** A response keeps this many bytes of key-values in memory, if the memory budget allows it. */
 export const keptBytesDefault: number = 4 * 1024 * 1024;
-/** The first pause comes after this many key-values. A read without a pause does not wait for large ones. */
+/** A read first yields after this many key-values. A smaller read therefore does not queue behind large reads. */
 const smallStepRecords = 256;
 const recordWorkBytes = heldStepBytes / heldStepRecords;
-/** The heap that a sorted key takes until the response is sent, besides its bytes. */
+/** The heap overhead of each key in a sorted result, which lasts until the response is sent. */
 const listedKeyBytes = 32;
 
-/** The key-values of one range: in memory, or else stored. */
+/** The key-values of one range. They are either in memory (`payloads`) or left in the store (`stored`). */
 interface Selection {
   readonly payloads: readonly Payload[];
   readonly stored: StoredPayloads | undefined;
@@ -151,7 +151,7 @@ export class DeferredReads implements PendingReads {
         after = sorted;
         if (size.count % (16 * heldStepRecords) === 0) yield;
       }
-      // The keys stay reserved until the call ends.
+      // Release the memory used for sorting. The memory of the key list stays reserved until the RPC ends.
       room.memory.shrink(pass.reservedBytes - listedBytes);
       more = pass.hasMore;
     }
@@ -166,7 +166,10 @@ export class DeferredReads implements PendingReads {
     return { payloads, stored: undefined, more };
   }
 
-  /** Only the first pass counts towards the limits of a transaction, which must not depend on the free memory. */
+  /**
+   * Feeds the range to a sort pass. Only the first pass counts towards a transaction's read limits, because the number
+   * of passes depends on the free memory.
+   */
   *#feed(pass: SortPass, { request, query }: DeferredRange, { isFirst }: { isFirst: boolean }): Reading<never> {
     const isWanted = buildFilter(request);
     for (const steps = new RangeSteps(this.held, query); !steps.isDone; ) {

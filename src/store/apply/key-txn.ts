@@ -34,7 +34,7 @@ export function* inKeyTxn<Result>(
   try {
     result = yield* operations(txn);
   } catch (error) {
-    // After a bug the transaction stays open: watchers and readers must not see a part of it.
+    // An error after a write is a bug. The transaction then stays open, so that nobody sees its partial writes.
     if (write.revision === space.store.currentRevision) write.end();
     throw error;
   }
@@ -51,16 +51,17 @@ export function* inKeyTxn<Result>(
 }
 
 /**
- * The operations of one entry on the key space. What they write never depends on the reads for the response, which run
- * only while a client waits and its budget lasts. Beyond a small size they are deferred until the entry is applied.
+ * Runs the key-value operations of one raft entry. Reads for the response run only if a client of this member is
+ * waiting and its read budget is not exceeded, so the writes must never depend on them. Reads beyond `directBytes` are
+ * deferred until the entry has been applied.
  */
 export class KeyTxn {
   readonly #space: KeySpace;
   readonly #write: WriteTxn;
   readonly #budget: ReadBudget | undefined;
-  /** Keys touched since the last interruption. */
+  /** The number of keys touched since `isDue` last returned true. */
   #work = 0;
-  /** What may still be read for the response before reads are deferred. */
+  /** The number of bytes that may still be read for the response before further reads are deferred. */
   #directBytes: number;
   deferredReads: DeferredReads | undefined;
 
@@ -146,7 +147,7 @@ export class KeyTxn {
     this.#budget?.respond(payloads.length, sizeOfField(payloads));
   }
 
-  /** The range will be read as the transaction sees it now. */
+  /** Schedules a read for after the entry. It will not see the writes that the transaction makes from now on. */
   #defer(range: Parameters<DeferredReads["add"]>[0]): void {
     const { store } = this.#space;
     const { query } = range;
@@ -225,7 +226,9 @@ export class KeyTxn {
     }
   }
 
-  /** Deletes keys in this order; the lessor detaches each when it is read. Returns the store's revision after it. */
+  /**
+   * Deletes the keys of a revoked lease in order, and returns the new revision. The lessor's iterator detaches them.
+   */
   *deleteKeys(keys: Iterable<string>): Steps<number> {
     let deleted = 0;
     for (const key of keys) {

@@ -20,7 +20,7 @@ export function permissionForRange(request: Ranged): RequiredPermission {
   return { to: "read", ...toKeyRange(request) };
 }
 
-/** With a lease, also its other keys: a user who may not write them could not revoke it. */
+/** A put with a lease also needs write permission for all keys of that lease, as revoking the lease does. */
 export function permissionsForPut(request: etcdserverpb.PutRequest, leases: Leases): RequiredPermission[] {
   const key = request.key.toString("latin1");
   const permissions: RequiredPermission[] = [{ to: "write", key, end: "" }];
@@ -34,7 +34,7 @@ export function permissionsForDeleteRange(request: etcdserverpb.DeleteRangeReque
   return request.prevKv ? [write, permissionForRange(request)] : [write];
 }
 
-/** For both branches, including nested transactions. */
+/** Returns the permissions for the comparisons and both branches, including those of nested transactions. */
 export function permissionsForTxn(request: etcdserverpb.TxnRequest, leases: Leases): RequiredPermission[] {
   const permissions: RequiredPermission[] = [];
   for (const { compare, success, failure } of allTxns(request)) {

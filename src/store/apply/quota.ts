@@ -7,9 +7,7 @@ export const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
 const keyValueOverheadBytes = 256;
 export const leaseCostBytes = 64;
 
-/**
- * Whether there is space for what a request may add (`--quota-backend-bytes`: 0 is the default, negative is no quota).
- */
+/** Enforces `--quota-backend-bytes`. A setting of 0 selects the default, and a negative one disables the quota. */
 export class Quota {
   readonly limitBytes: number;
   readonly #sizeBytes: () => number;

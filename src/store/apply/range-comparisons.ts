@@ -30,7 +30,7 @@ export class RangeComparisons {
     this.#request = request;
   }
 
-  /** @param compare - of the request or of a transaction nested in it, with a range end */
+  /** @param compare - a comparison with a range end, from the request or one of its nested transactions */
   *evaluate(compare: Compare): Steps<boolean> {
     const results = this.#results;
     if (this.#readBytes <= singleBytesMax) results.set(compare, yield* this.#compareSingly(compare));
@@ -76,7 +76,7 @@ export function* compareInOnePass(compares: readonly Compare[], txn: Scanner): S
     if (isStart) active.add(compare);
     else active.delete(compare);
     const end = boundaries[at + 1]?.key;
-    // No key is empty, so none lies below "\0", which as the end of a query would mean all keys.
+    // An interval that ends at "\0" is skipped. It contains no keys, but a query would treat that end as unbounded.
     if (end !== key && end !== openEnd) yield* testKeys({ key, end: end ?? openEnd }, { txn, active, results });
   }
   return results;

@@ -38,7 +38,7 @@ export class RangeSteps {
     return this.#nextKey === undefined || this.#left === 0;
   }
 
-  /** A step may find nothing although more follows. See `HeldHistory.range`. */
+  /** Reads one step (see `HeldHistory.range`). An empty result does not mean the end, so check `isDone`. */
   next({ recordsMax = heldStepRecords, sizesOnly = false } = {}): readonly Payload[] | Missing {
     const bounds = { recordsMax: Math.min(recordsMax, this.#left), sizesOnly };
     const step = this.#held.range({ ...this.#query, key: this.#nextKey! }, bounds);
@@ -49,7 +49,7 @@ export class RangeSteps {
   }
 }
 
-/** The key-values as the response has them. */
+/** Removes the values if the request sets `keys_only`. */
 export function toShown({ keysOnly }: RangeRequest, payloads: readonly Payload[]): readonly Payload[] {
   return keysOnly ? payloads.map(withoutValue) : payloads;
 }

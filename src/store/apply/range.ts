@@ -6,10 +6,9 @@ type RangeRequest = etcdserverpb.RangeRequest;
 const { SortOrder, SortTarget } = etcdserverpb;
 
 /**
- * The store's query for a range request.
- *
- * One key-value more than the limit shows whether there are more. Sorting and filtering need all key-values first
- * (etcd: only with an explicit sort order; a sort target alone sorts after the limit is applied).
+ * Builds the store's query for a range request. It asks for one key-value more than the limit, to learn whether there
+ * are more. Filters and an explicit sort order need the whole range. As in etcd, a sort target without a sort order
+ * sorts only the key-values that the limited query returns.
  */
 export function rangeQuery(request: RangeRequest): RangeQuery {
   const isSorted = request.sortOrder !== SortOrder.NONE && resolveOrder(request) !== "as found";
@@ -69,7 +68,7 @@ export function hasFilter(request: RangeRequest): boolean {
   );
 }
 
-/** Which key-values match; undefined if all do. */
+/** Returns a predicate for the request's revision filters, or undefined if it has none. */
 export function buildFilter(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
   if (!hasFilter(request)) return undefined;
   const within = (value: number, min: bigint, max: bigint): boolean =>

@@ -3,9 +3,9 @@
 import type { Store } from "../mvcc/index.ts";
 
 export interface ReadLimits {
-  /** Maximum number of key-values in a response. */
+  /** The number of key-values that a response may have beyond the store's key count. */
   readonly keys: number;
-  /** Their encoded size. */
+  /** The number of encoded bytes that a response may have beyond the store's size. */
   readonly bytes: number;
   /** Key-values that are compared, or read in order to sort, filter or count them. */
   readonly scannedKeys: number;

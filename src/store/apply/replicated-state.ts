@@ -25,21 +25,24 @@ export interface ReplicatedState extends KeySpace {
   readonly logger: Logger;
   readonly alarms: Alarms;
   readonly auth: AuthStore;
-  /** Not stored: clients with an unknown token log in again. */
+  /** Simple tokens are not persisted, because a client whose token is unknown authenticates again. */
   readonly tokens: Pick<SimpleTokens, "admit" | "forget" | "clear">;
   readonly quota: Quota;
-  /** Stores all of it, asynchronously. */
+  /** The backend persists the state asynchronously. */
   readonly backend: Backend;
   readonly cluster: ReplicatedCluster;
   readonly v2: V2Store;
 }
 
-/** "old": as upstream members up to 3.5 apply it. "hidden": in `v2BesideRange`, which only appliances apply. */
+/**
+ * How a v2 request is carried in the log. Upstream members up to 3.5 apply the "old" form. The "hidden" form uses the
+ * field `v2BesideRange`, which only appliances apply.
+ */
 export type V2Form = "old" | "hidden";
 
 /** The members, and the cluster's version. */
 export interface ReplicatedCluster {
-  /** `3.5.0`; undefined until the members have agreed on one. */
+  /** The cluster version, such as `3.5.0`. It is undefined until the members have agreed on one. */
   readonly version: string | undefined;
   applyRequest(request: etcdserverpb.InternalRaftRequest): void;
   /** Applies a v2 request, with which 3.4 members publish their attributes and the cluster version. */

@@ -42,18 +42,18 @@ interface RequestHandlerEntry<Request, Result> {
    * @throws {UnsupportedEntryError} the member must stop
    */
   apply(state: ReplicatedState, request: Request, entry: AppliedEntry): Result;
-  /** Bytes that it may add to the store. Requests with a cost are rejected while the NOSPACE alarm is raised. */
+  /** Estimates the bytes that the request adds. A request with a cost is rejected while the NOSPACE alarm is raised. */
   costBytes?(request: Request): number;
   /**
-   * Permissions that its user needs while authentication is enabled. Without it, the proposer was checked before, if
-   * necessary.
+   * Returns the permissions that the user needs while authentication is enabled. If this is absent, any check takes
+   * place before the request is proposed.
    */
   permissions?(request: Request, lessor: ReplicatedState["lessor"]): readonly RequiredPermission[];
-  /** It reads or writes data that may differ between members: it is rejected while the CORRUPT alarm is raised. */
+  /** Whether the request uses data that may have diverged. If so, it is rejected while the CORRUPT alarm is raised. */
   readonly touchesData: boolean;
   /**
-   * The first version that knows this kind; absent if 3.4 does, the oldest version that a member may have. 3.4 and 3.5
-   * panic on an unknown kind.
+   * The first etcd version that knows this kind of request. It is absent if 3.4, the oldest supported version, knows
+   * it. This matters because 3.4 and 3.5 panic on an unknown kind.
    */
   readonly since?: Version;
 }
@@ -96,7 +96,7 @@ const handlers = {
     touchesData: false,
   },
   compaction: {
-    /** The data is removed afterwards. */
+    /** This only sets the compact revision. `Store.runCompaction` removes the data later. */
     apply: ({ store }: ReplicatedState, request: etcdserverpb.CompactionRequest) =>
       store.compact(clampToNumber(request.revision)),
     touchesData: true,
@@ -127,7 +127,7 @@ export type ResultOf<Kind extends RequestKind> = Settled<ReturnType<(typeof hand
 
 const kinds = Object.keys(handlers) as readonly RequestKind[];
 
-/** undefined for a request of a later version, and for an empty one */
+/** Returns the request's kind, or undefined if the request is empty or comes from a later etcd version. */
 export function kindOf(request: Partial<InternalRaftRequest>): RequestKind | undefined {
   for (const kind of kinds) if (request[kind] !== undefined) return kind;
   return undefined;
@@ -137,7 +137,7 @@ function findHandler(kind: RequestKind): RequestHandlerEntry<unknown, unknown> {
   return handlers[kind] as RequestHandlerEntry<unknown, unknown>;
 }
 
-/** Whether all members of a cluster of this version (`3.4.0`; undefined: not decided) can apply the request. */
+/** Whether all members can apply the request. A cluster whose version is not decided yet is treated as 3.4. */
 export function isKnownToAll(request: Partial<InternalRaftRequest>, clusterVersion: string | undefined): boolean {
   const kind = kindOf(request);
   const since = kind === undefined ? undefined : findHandler(kind).since;
@@ -216,15 +216,13 @@ export function requiredPermissions(
   return kind === undefined ? [] : (findHandler(kind).permissions?.(request[kind], lessor) ?? []);
 }
 
-/**
- * Checked again at the request's position in the log, as its user's permissions may have changed since it was proposed.
- */
+/** Checks permissions again at apply time, because they may have changed since the request was proposed. */
 function checkPermissions({ auth, lessor }: ReplicatedState, request: InternalRaftRequest): void {
   const { username: user = "", authRevision: revision = 0 } = request.header ?? {};
   for (const permission of requiredPermissions(request, lessor)) auth.check({ user, revision }, permission);
 }
 
-/** An alarm of any member applies to all. */
+/** Rejects the request if an alarm forbids it. An alarm that one member has raised applies to the whole cluster. */
 function checkAlarms(
   { alarms, cluster }: ReplicatedState,
   request: InternalRaftRequest,

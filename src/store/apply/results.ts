@@ -6,9 +6,9 @@ import type { HeldHistory, Payload, Reading } from "../mvcc/index.ts";
 
 /** Key-values of a response that stay in the store until the client takes them. */
 export interface StoredPayloads {
-  /** Not 0. */
+  /** The number of key-values, which is at least 1. */
   readonly count: number;
-  /** Their encoded size as a repeated field. */
+  /** The encoded size of the key-values as a repeated protobuf field. */
   readonly bytes: number;
   readonly largestBytes: number;
   readonly held: HeldHistory;
@@ -24,25 +24,25 @@ export interface ResponseRoom {
 
 /** Reads that fill in the key-values of a result. */
 export interface PendingReads {
-  /** The owner must release it: after `run`, unless `hasStored`. */
+  /** The owner must release this hold after `run` or, if `hasStored` is set, after reading the stored key-values. */
   readonly held: HeldHistory;
   readonly hasStored: boolean;
-  /** Reserved for the key-values that are in memory. The owner releases that once they are encoded. */
+  /** The bytes reserved for key-values in memory. The owner releases the reservation after encoding them. */
   readonly keptBytes: number;
   /** @throws {EtcdError} ResponseTooLarge; RequestTooManyRequests if there is no memory to sort */
   run(room: ResponseRoom): Reading<never>;
 }
 
-/** Only the outermost result has these. */
+/** These fields are set only on a request's top-level result, not on results nested in a transaction. */
 interface Outermost {
   /** The entry was applied, but its result lacks key-values until these reads have run. */
   readonly deferred?: { readonly reads: PendingReads; readonly createdRevision: number | undefined };
-  /** What the client has reserved for the key-values in memory. */
+  /** The bytes of the client's memory reservation that cover the key-values in memory. */
   readonly reservedBytes?: number;
 }
 
 interface WithKeyValues extends Outermost {
-  /** The result's key-values if they are not in memory. Its own field for them is then empty. */
+  /** This is set if the key-values were left in the store. The result's `payloads` or `previous` is then empty. */
   readonly stored?: StoredPayloads | undefined;
 }
 

@@ -9,10 +9,10 @@ import { toShown } from "./range-steps.ts";
 import type { ResponseRoom } from "./results.ts";
 import type { Steps } from "./steps.ts";
 
-/** The heap that a key takes while it is sorted, besides its bytes and those of a value that it is sorted by. */
+/** The estimated heap overhead of a key during a sort, and of its value if the range is sorted by value. */
 const sortedKeyBytes = 128;
 const sortedValueBytes = 128;
-/** A sort fails if it gets less than this share of the memory for a single pass. That bounds the number of passes. */
+/** A sort fails if it cannot keep at least this share of the keys in memory. That bounds the number of passes. */
 const memoryShareMin = 1 / 16;
 
 export interface SortedKey {
@@ -33,13 +33,13 @@ interface SortPassOptions {
 }
 
 export class SortPass {
-  /** Reserved for the keys that are kept. The caller releases it. */
+  /** The memory reserved for the kept keys, which the caller must release. */
   reservedBytes = 0;
   readonly #options: SortPassOptions;
   #keys: SortedKey[] = [];
-  /** The first key that was dropped. Later ones are not kept either, so the result has no gap. */
+  /** The first dropped key in sort order. Keys that sort after it are dropped too, so that the result has no gap. */
   #before: SortedKey | undefined;
-  /** What all keys so far would take if they were kept. */
+  /** The memory that would be needed to keep all keys seen so far. */
   #seenBytes = 0;
 
   constructor(options: SortPassOptions) {
@@ -61,7 +61,7 @@ export class SortPass {
       while (this.#covers(key)) {
         if (memory.tryGrow(bytes)) {
           this.reservedBytes += bytes;
-          // A view of the value would keep its page in memory.
+          // The value is copied, because a view would keep its whole page in memory.
           this.#keys.push(typeof key.by === "number" ? key : { ...key, by: Buffer.from(key.by) });
           break;
         }

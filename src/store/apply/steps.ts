@@ -1,17 +1,17 @@
-// A request is applied in steps if it touches very many keys, or needs a page that is not in memory. The caller runs
-// the next step, and loads the pages: nothing here knows how long a step takes or who waits.
+// A request is applied in steps if it touches very many keys or needs a page that is not in memory. The caller
+// schedules the steps and loads the pages, so this module needs neither a clock nor I/O.
 import { isMissing, type Missing } from "../mvcc/index.ts";
 
 /**
- * Yields where it may be interrupted. `Missing`: these pages must be loaded before the next step, and stay in memory
- * until a step yields nothing or is the last.
+ * A generator that yields wherever its work may be interrupted. If it yields `Missing`, the caller must load those
+ * pages before the next step, and keep them in memory until a step yields undefined or the generator returns.
  */
 export type Steps<Result> = Generator<Missing | undefined, Result, undefined>;
 
-/** The remaining steps. */
+/** Work that has begun and needs further steps. The caller calls `step` until it returns the result. */
 export class Unfinished<Result = unknown> {
   readonly #steps: Steps<Result>;
-  /** What the last step yielded. */
+  /** The pages that must be loaded before the next step, if any. */
   missing: Missing | undefined;
 
   constructor(steps: Steps<Result>) {
@@ -26,7 +26,9 @@ export class Unfinished<Result = unknown> {
     return this;
   }
 
-  /** The remaining steps, for work that continues after them. Yields the current interruption first. */
+  /**
+   * Returns the remaining steps for use with `yield*`. It first yields `missing` again, so that those pages get loaded.
+   */
   *rest(): Steps<Result> {
     yield this.missing;
     return yield* this.#steps;
@@ -46,7 +48,7 @@ export function* whenLoaded<Result>(read: () => Result | Missing): Steps<Result>
     yield result;
     result = read();
   }
-  // Releases the pages.
+  // Yielding undefined lets the caller release the loaded pages.
   yield;
   return result;
 }

@@ -1,4 +1,4 @@
-// Which operations of a transaction run, and whether they can. Both are decided before anything is written.
+// This file selects and validates the operations that a transaction will run, before anything is written.
 import { etcdError } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { openEnd, type Store } from "../mvcc/index.ts";
@@ -26,10 +26,10 @@ const end: PathItem = { kind: "end" };
 /** The work of finding a range in the index, counted in keys. */
 export const rangeCostKeys = 16;
 
-/** All comparisons see the state before the transaction. */
+/** Selects the branches to run. All comparisons, including nested ones, see the state before the transaction. */
 export function* choosePath(txn: KeyTxn, request: etcdserverpb.TxnRequest): Steps<Path> {
   const path: PathItem[] = [];
-  /** The operations still to visit, last first; undefined ends a transaction. */
+  /** The stack holds the operations still to visit. An undefined item marks the end of a transaction. */
   const stack: (RequestOp | undefined)[] = [];
   let entered: etcdserverpb.TxnRequest | undefined = request;
   let ranges: RangeComparisons | undefined;
@@ -58,9 +58,12 @@ export function* choosePath(txn: KeyTxn, request: etcdserverpb.TxnRequest): Step
   return path;
 }
 
-/** Errors of puts come first. @throws {EtcdError} the error that fails the whole transaction */
+/**
+ * Validates the selected operations. An error in a put takes precedence over an error in a range.
+ * @throws {EtcdError} the error that fails the whole transaction
+ */
 export function checkOperations(space: KeySpace, txn: KeyTxn, operations: readonly RequestOp[]): void {
-  // The API rejects a put that follows a delete of its key, unless the range of the delete is open-ended.
+  // Only open-ended deletes are tracked, because the API rejects a put that follows any other delete of its key.
   let deletedFrom: string | undefined;
   for (const { requestPut, requestDeleteRange } of operations) {
     if (requestPut !== undefined) {
@@ -99,7 +102,7 @@ export function checkRevisions(store: Revisions, ranges: readonly etcdserverpb.R
   for (const { revision } of ranges) checkRevision(store, revision);
 }
 
-/** In a transaction, a negative revision does not mean the current one, but a compacted one. */
+/** In a transaction, only 0 skips this check. A negative revision fails if it is below the compact revision. */
 function checkRevision(store: Revisions, requested: bigint): void {
   const revision = clampToNumber(requested);
   if (revision === 0) return;

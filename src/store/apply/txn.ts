@@ -13,7 +13,7 @@ export function put(
   request: etcdserverpb.PutRequest,
   responding: ClientPresence,
 ): PutResult | Unfinished<PutResult> {
-  // As in upstream etcd, the order is the reverse of that in a transaction.
+  // As in upstream etcd, a plain put checks the lease before the key, whereas a transaction checks the key first.
   checkLease(space, request);
   checkKey(request, (key) => space.store.state(key) !== undefined);
   if (request.prevKv || needsExisting(request)) {
@@ -39,7 +39,7 @@ export function txn(
   request: TxnRequest,
   responding: ClientPresence,
 ): TxnResult | Unfinished<TxnResult> {
-  // Not an inline generator function: V8 would build a prototype and a hidden class for each request.
+  // `runTxn` is not an inline generator, because V8 would build a prototype and a hidden class for each request.
   return begin(inKeyTxn(space, responding, (keyTxn) => runTxn(space, keyTxn, request)));
 }
 

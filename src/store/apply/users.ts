@@ -31,7 +31,7 @@ function change<Request extends Named>(done: string, make: (state: ReplicatedSta
   };
 }
 
-/** The same for a change that may take long. */
+/** Like `change`, for a change that may need several steps. */
 function changeInSteps<Request extends Named>(
   done: string,
   make: (state: ReplicatedState, request: Request) => Steps<void>,
@@ -60,8 +60,8 @@ export const authHandlers = {
     tokens.clear();
   }),
   /**
-   * The member that proposed it has checked the password, at an auth revision that it compares afterwards. Returns
-   * the index that is part of a simple token.
+   * The proposing member has already checked the password, and checks afterwards that the auth revision has not
+   * changed. The result is the entry's index, which becomes part of a simple token.
    */
   authenticate: {
     touchesData: false,
@@ -102,7 +102,8 @@ export const authHandlers = {
   authRoleGrantPermission: change(
     "granted a permission to a role",
     ({ auth, cluster }, request: etcdserverpb.AuthRoleGrantPermissionRequest) =>
-      // 3.4 members grant empty ranges too, and all must do the same.
+      // etcd 3.4 accepts a permission with an empty range. While such members exist, all must accept it to stay
+      // consistent.
       auth.grantPermission(request, { allowsEmptyRanges: hasV34Members(cluster.version) }),
   ),
   authRoleRevokePermission: change(
@@ -111,10 +112,7 @@ export const authHandlers = {
   ),
 };
 
-/**
- * The password in a request of a 3.4 member, which sends it unhashed: each member hashes it before it applies the
- * request.
- */
+/** Returns the plaintext password that a 3.4 member puts in a request. Each member hashes it before applying it. */
 export function findPlaintextPassword(request: InternalRaftRequest): string | undefined {
   const { authUserAdd, authUserChangePassword } = request;
   const { password = "", hashedPassword = "" } = authUserAdd ?? authUserChangePassword ?? {};

@@ -27,7 +27,7 @@ export class Accounts {
   readonly #roles = new ShardedMap<string, RoleRecord>(hashOfKey);
   readonly #userNames = new SortedNames();
   readonly #roleNames = new SortedNames();
-  /** A deleted role that some users still have. */
+  /** The role that `deleteRole` is still removing from users. `user` hides it in the meantime. */
   #deletedRole: string | undefined;
 
   constructor(backend: Backend) {
@@ -60,17 +60,17 @@ export class Accounts {
     return this.#roles.has(name);
   }
 
-  /** undefined if there is no such role */
+  /** Returns the role's permissions, or undefined if the role does not exist. */
   permissions(role: string): Permissions | undefined {
     return this.#roles.get(role)?.permissions;
   }
 
-  /** In byte order. */
+  /** Returns the names in byte order. */
   userNames(): readonly string[] {
     return this.#userNames.all();
   }
 
-  /** In byte order. */
+  /** Returns the names in byte order. */
   roleNames(): readonly string[] {
     return this.#roleNames.all();
   }
@@ -104,8 +104,8 @@ export class Accounts {
   }
 
   /**
-   * Removes the role from all users, in steps. It is invisible from the first step on; nothing else may change until
-   * the last.
+   * Deletes a role and removes it from all users, in steps. Readers stop seeing the role after the first step. The
+   * caller must make no other change to the accounts until the last step.
    */
   *deleteRole(name: string): Generator<undefined, void> {
     this.#roles.delete(name);
@@ -143,7 +143,7 @@ export function withoutRole(user: User, role: string): User {
   return { ...user, roles: user.roles.filter((one) => one !== role) };
 }
 
-/** Names in byte order. Sorting a hundred thousand for each list would take half a second. */
+/** Keeps names in byte order, because sorting 100,000 names for each list request would take half a second. */
 class SortedNames {
   readonly #names: string[] = [];
 

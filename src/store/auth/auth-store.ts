@@ -36,12 +36,12 @@ export const anonymous: Identity = { user: "", revision: 0 };
 /** What a user must be allowed to do for a request. The permissions that roles grant are `authpb.Permission`s. */
 export type RequiredPermission =
   | ({ readonly to: "read" | "write" } & KeyRange)
-  /** For each of the keys: those of a lease. */
+  /** The user needs access to each of these keys, which are the keys attached to a lease. */
   | { readonly to: "read all" | "write all"; readonly keys: OrderedKeys }
   | { readonly to: "see user" | "see role"; readonly name: string }
-  /** Only root. */
+  /** The user must have the root role. */
   | { readonly to: "administer" }
-  /** Any user. */
+  /** The client must be authenticated, as any user. */
   | { readonly to: "enter" };
 
 /** The known fields of a request. */
@@ -50,8 +50,8 @@ type KnownFields<Request> = Omit<Request, "unknown">;
 type Ranges = { readonly [To in Access]: JoinedRanges };
 
 /**
- * Users, roles, and whether authentication is enabled: replicated, so every member makes the same decisions. All errors
- * are `EtcdError`s.
+ * Holds the users, the roles and whether authentication is enabled. This state is replicated through raft, so every
+ * member makes the same permission decisions. Rejected requests throw an `EtcdError`.
  */
 export class AuthStore {
   readonly #backend: Backend;
@@ -84,7 +84,9 @@ export class AuthStore {
     return this.#revision;
   }
 
-  /** The cluster's own identity: leases must expire regardless of who may write their keys. */
+  /**
+   * The identity for the server's own requests. It is root, because leases must expire whoever may write their keys.
+   */
   get itself(): Identity {
     return this.#isEnabled ? { user: root, revision: this.#revision } : anonymous;
   }
@@ -139,7 +141,7 @@ export class AuthStore {
     return isCovered(this.#rangesOf(identity.user, user)) ? undefined : "PermissionDenied";
   }
 
-  /** As in upstream etcd, changes since the login do not matter for root. */
+  /** Checks for the root role. As in upstream etcd, this check ignores an outdated auth revision. */
   #checkRoot({ user: name }: Identity): EtcdErrorKind | undefined {
     if (name === "") return "UserEmpty";
     const user = this.#accounts.user(name);
@@ -251,7 +253,7 @@ export class AuthStore {
     this.#changed();
   }
 
-  /** In steps, since very many users may have it: see `Accounts.deleteRole`. */
+  /** Deletes a role in steps, because very many users may have it (see `Accounts.deleteRole`). */
   *deleteRole({ role: name }: KnownFields<etcdserverpb.AuthRoleDeleteRequest>): Generator<undefined, void> {
     if (this.#isEnabled && name === root) throw etcdError("InvalidAuthMgmt");
     this.#permissions(name);
@@ -259,7 +261,7 @@ export class AuthStore {
     yield* this.#accounts.deleteRole(name);
   }
 
-  /** Replaces a permission for the same range. */
+  /** Grants a permission to a role. See `Permissions.withOne` for when it replaces an existing one. */
   grantPermission(
     { name, perm }: KnownFields<etcdserverpb.AuthRoleGrantPermissionRequest>,
     { allowsEmptyRanges = false } = {},

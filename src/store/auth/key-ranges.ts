@@ -1,7 +1,7 @@
 import type { authpb } from "../../wire/protobuf/index.ts";
 import { countBefore } from "./sorted.ts";
 
-/** Greater than every key: keys are strings of bytes. */
+/** This string sorts after every key, because keys have no character above \xff. */
 const afterAllKeys = "\u{100}";
 
 /** Keys from `begin` (inclusive) to `end` (exclusive). */
@@ -21,7 +21,7 @@ export interface KeyRange {
 
 /** Keys in byte order. */
 export interface OrderedKeys {
-  /** The first key >= this one. */
+  /** Returns the first key that is greater than or equal to `key`. */
   from(key: string): string | undefined;
 }
 
@@ -39,13 +39,13 @@ export interface Coverage {
   endFrom(key: string): string | undefined;
 }
 
-/** Several permissions together. Adjacent and overlapping ranges are merged. */
+/** The union of the key ranges of several permissions. */
 export class KeyRanges implements Coverage {
-  /** Sorted, with gaps between them. */
+  /** The spans are sorted, and neither overlap nor touch each other. */
   readonly #spans: readonly Span[];
 
   constructor(ranges: readonly KeyRange[]) {
-    // Old upstream members accepted permissions for the empty key, which no key has.
+    // Permissions with an empty key, which old upstream members accepted, are ignored.
     const sorted = ranges.filter(({ key }) => key !== "").map(toSpan);
     sorted.sort((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0));
     const merged: Span[] = [];
@@ -77,7 +77,7 @@ export class JoinedRanges {
     this.#parts = parts;
   }
 
-  /** Whether all keys of the range are covered. If the range ends before it begins, its key must be. */
+  /** Whether all keys of the range are covered. For an inverted range, only the start key is checked. */
   covers(range: KeyRange): boolean {
     const { begin, end } = toSpan(range);
     let covered = this.#endFrom(begin);

@@ -14,7 +14,7 @@ const chunkPermissionsMax = 256;
 export type Access = "read" | "write";
 
 class Chunk {
-  /** Sorted by key; not empty. */
+  /** The permissions are sorted by key, and there is at least one. */
   readonly permissions: readonly Permission[];
   #begin: string | undefined;
   #encoded: Buffer | undefined;
@@ -43,7 +43,7 @@ class Chunk {
     return this.permissions.at(-1)!.key;
   }
 
-  /** As part of an authpb.Role. */
+  /** The permissions encoded as the `keyPermission` field of an authpb.Role. */
   get encoded(): Buffer {
     this.#encoded ??= Role.encode(Role.create({ keyPermission: this.permissions }));
     return this.#encoded;
@@ -86,7 +86,7 @@ export class Permissions {
     return new Permissions(splitIntoChunks(permissions));
   }
 
-  /** Whether all of them can be processed in one event loop tick. */
+  /** Whether the list is short enough to be processed in one event loop tick. */
   get areFew(): boolean {
     return this.#chunks.length <= 1;
   }
@@ -97,7 +97,7 @@ export class Permissions {
     return this.#chunks.flatMap(({ permissions }) => permissions);
   }
 
-  /** Encoded as part of an authpb.Role. */
+  /** The permissions encoded as the `keyPermission` field of an authpb.Role. */
   encoded(): readonly Buffer[] {
     return this.#chunks.map((chunk) => chunk.encoded);
   }
@@ -204,7 +204,7 @@ export function joinedRanges(roles: readonly Permissions[], to: Access): JoinedR
 class RangesInChunks implements Coverage {
   readonly #begins: readonly string[];
   readonly #ranges: readonly KeyRanges[];
-  /** For each chunk, the furthest end of a range in those before it. */
+  /** For each chunk, the greatest range end in all earlier chunks, whose ranges may extend into this chunk. */
   readonly #endsBefore: string[] = [];
 
   constructor(chunks: readonly Chunk[], to: Access) {

@@ -5,7 +5,7 @@ import type { Clock, MonotonicMs } from "../../platform/base/index.ts";
 /** Maximum number of valid tokens; the least recently used are evicted. Clients have one for each connection. */
 export const simpleTokensMax = 100_000;
 
-/** Maximum number of expired tokens removed per login: more than a login adds. */
+/** Each login removes up to this many expired tokens. It adds only one, so expired tokens do not accumulate. */
 const removedAtOnce = 100;
 
 interface Token {
@@ -21,7 +21,7 @@ interface TokenOptions {
 
 export class SimpleTokens {
   readonly #options: TokenOptions;
-  /** Keyed by the random prefix, in order of expiry, accurate to a tenth of the TTL. */
+  /** Maps each token's random prefix to the token. The map's insertion order is the order of expiry. */
   readonly #byPrefix = new Map<string, Token>();
 
   constructor(options: TokenOptions) {
@@ -55,7 +55,7 @@ export class SimpleTokens {
       return undefined;
     }
     const { ttlMs } = this.#options;
-    // Moving the token to the end costs more than the rest.
+    // Reinserting the token is the costly part of a lookup, so it is refreshed only after a tenth of its TTL.
     if (token.endMs < nowMs + 0.9 * ttlMs) {
       this.#byPrefix.delete(letters);
       this.#byPrefix.set(letters, token);

@@ -3,24 +3,25 @@ import type { HistoryLog } from "./segments/segment-log.ts";
 import type { SharedFiles } from "./shared-files.ts";
 
 /**
- * The history of revisions and some small, ordered buckets. Changes of both join an open batch in memory and reach the
- * disk together, with the consistent index of the last log entry they contain. So a crash loses only a suffix, which
- * the WAL replays. Every read is verified. The backend owns keys and values from the moment they are passed in: the
- * caller must not change them.
+ * The backend stores the history of revisions and some small, ordered buckets. Changes to both are collected in an open
+ * batch in memory, and committed together with the consistent index, which is the index of the last raft entry that
+ * they include. A crash therefore loses only the latest entries, which the WAL replays. Every read is verified.
+ *
+ * The backend takes ownership of the keys and values passed to it, so the caller must not change them.
  */
 export interface Backend {
   readonly history: HistoryLog;
   put(bucket: Bucket, key: Buffer, value: Buffer | LateValue): void;
   delete(bucket: Bucket, key: Buffer): void;
   /**
-   * Recorded in `meta` with the next batch. Everything put before belongs to entries <= index, and the index must not
-   * decrease.
+   * Sets the position that the next batch records in `meta`. All earlier changes must come from entries up to this
+   * index, and the index must not decrease.
    */
   setConsistentIndex(position: ConsistentIndex): void;
-  /** The log position of the store on disk, or after the open batch: 0/0 for a new store. */
+  /** The raft log position of the store, including the open batch. Index and term are 0 for a new store. */
   readonly consistentIndex: ConsistentIndex;
 
-  /** Reads include the open batch. This one reads the whole bucket to verify it, so it is for small buckets. */
+  /** Reads a key, including uncommitted changes. It scans the whole bucket to verify it, so use it on small buckets. */
   get(bucket: Bucket, key: Buffer): Promise<Buffer | undefined>;
   /**
    * All key-values in key order, in chunks, as they were at the time of the call. A key-value that is missing or stale
@@ -51,8 +52,8 @@ export interface Backend {
    */
   hold(): () => void;
   /**
-   * During a hold, moves the records appended so far from memory to their segment files. They count only with the next
-   * commit, so a crash before it loses all of them. Call it again only after it has resolved.
+   * During a hold, moves the records appended so far from memory to their segment files. They become part of the
+   * database only with the next commit, so a crash before that loses all of them. Calls must not overlap.
    */
   spill(): Promise<void>;
   /**
@@ -66,19 +67,19 @@ export interface Backend {
    */
   snapshot(atMoment?: () => void): Promise<BackendSnapshot>;
   /**
-   * The database's own files, including everything passed in before the call; `atMoment` as for `snapshot`. Very rarely
-   * a file is removed meanwhile, and the files cannot be used for a successor.
+   * Commits and returns the database's files. `atMoment` works as for `snapshot`. Very rarely, LevelDB removes a table
+   * while the files are collected, and then no successor can be opened from them.
    */
   checkpoint(atMoment?: () => void): Promise<BackendCheckpoint>;
   /** The sealed segments, which never change and make up most of the database. A later checkpoint has most of them. */
   sealedSegments(): SharedFiles;
   /**
-   * Creates a backend that is to replace this one, beside it: empty, or with the files of a checkpoint, which `fill`
-   * writes. There is only one at a time: an earlier one is removed.
+   * Creates a backend that will replace this one. It is empty, unless `fill` writes the files of a checkpoint to it.
+   * There is only one successor at a time, so an earlier one is removed.
    * @throws {BackendError} "corrupt" if the files are not a database
    */
   successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor>;
-  /** The successor that was complete when the process exited, if it has not replaced this backend yet. */
+  /** Opens the successor that an earlier process completed but did not switch to, if there is one. */
   completeSuccessor(): Promise<BackendSuccessor | undefined>;
   /** The first damage that a read of the history, or `scrub`, has found. */
   readonly damage: Error | undefined;
@@ -126,13 +127,13 @@ export interface FilesSink {
   /** Ends the current file. */
   end(): Promise<void>;
   /**
-   * Removes all other received files, which may be sent again.
-   * @throws {BackendError} "corrupt" if one was not received
+   * Removes the received files that are not in `names`. They may then be sent again.
+   * @throws {BackendError} "corrupt" if a named file was not received
    */
   keepOnly(names: readonly string[]): Promise<void>;
 }
 
-/** A backend that is about to replace another one. A crash before that leaves the other one unchanged. */
+/** A backend that is being prepared to replace its predecessor. A crash before `takeOver` leaves the old one intact. */
 export interface BackendSuccessor {
   /** Contains nothing of its predecessor, but shares its disk and its disk-full listeners. */
   readonly backend: Backend;
@@ -144,9 +145,9 @@ export interface BackendSuccessor {
    * must be closed.
    */
   takeOver(): Promise<void>;
-  /** Closes it; if it is complete, the next start finds it. */
+  /** Closes the successor but keeps its files. If it is complete, the next start finds it. */
   leave(): Promise<void>;
-  /** Closes and removes it. */
+  /** Closes the successor and removes its files. */
   abandon(): Promise<void>;
 }
 
@@ -175,8 +176,8 @@ export const buckets = [
 ] as const;
 
 /**
- * Upstream etcd's buckets plus one for the v2 store, which upstream keeps elsewhere. In name order, as their positions
- * are persisted.
+ * Upstream etcd's buckets plus one for the v2 store, which upstream keeps elsewhere. The order must not change, because
+ * a bucket's position determines its key prefix on disk.
  */
 export const storedBuckets = [...buckets, "v2store"] as const;
 

@@ -10,7 +10,7 @@ const fullDiskRetryMs = 1_000;
 export type FullListeners = Set<(error: Error | undefined) => void>;
 
 interface BatchWriterOptions {
-  /** For waiting until a full disk has free space again; without it a full disk is an error like any other. */
+  /** Times the retries on a full disk. Without a clock, a full disk fails the write like any other error. */
   readonly clock: Clock | undefined;
   readonly fullListeners: FullListeners;
   /** Makes everything that LevelDB has written durable, in all of its logs. */
@@ -20,7 +20,7 @@ interface BatchWriterOptions {
 interface PreparedBatch {
   readonly segments: Pick<SegmentChanges, "write">;
   readonly operations: readonly LevelOperation[];
-  /** Size of both. */
+  /** The combined size of the segment changes and the LevelDB operations. */
   readonly bytes: number;
 }
 
@@ -50,7 +50,8 @@ export class BatchWriter {
     return this.retry({
       bytes,
       write: async () => {
-        // LevelDB's log may become durable at any time, and must never describe records that are not.
+        // The segments go first, because LevelDB's log may become durable at any time and must only describe durable
+        // records.
         await segments.write();
         await this.#level.batch(operations, { sync });
         if (sync) await this.#makeDurable();
@@ -58,7 +59,7 @@ export class BatchWriter {
     });
   }
 
-  /** The same for any write of this size that can be repeated. */
+  /** Runs a repeatable write. If the disk is full, waits until there is room for `bytes` and tries again. */
   async retry({ bytes, write }: Pick<SegmentChanges, "bytes" | "write">): Promise<void> {
     for (;;) {
       try {
@@ -90,7 +91,7 @@ export class BatchWriter {
   }
 
   async #pause(clock: Clock): Promise<void> {
-    // `stop` was called since the write began, so it has not ended this wait.
+    // If `stop` was called during the write, there was no pause to cancel yet, so none may start now.
     if (this.#isStopped) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = clock.after(fullDiskRetryMs, resolve);

@@ -26,7 +26,7 @@ export function bucketBounds(bucket: LevelBucket): StoredBounds {
 
 export interface PendingChange {
   readonly storedKey: Buffer;
-  /** undefined: the key-value is deleted. */
+  /** The new value, or undefined if the key is deleted. */
   readonly value: Buffer | undefined;
 }
 
@@ -79,7 +79,7 @@ export class Batch {
     this.#bytes += weight(change);
   }
 
-  /** undefined if the batch does not change the key. */
+  /** Returns the pending change to the key, if the batch has one. */
   get(key: Buffer): PendingChange | undefined {
     return this.#changes.get(key);
   }

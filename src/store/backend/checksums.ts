@@ -19,15 +19,15 @@ const format = 3;
 const crcBytes = 4;
 const rootBytes = 1 + 4 * levelBuckets.length + crcBytes;
 
-/** Changes whose previous values are read at a time. */
+/** The number of changes whose previous values are read from LevelDB in one call. */
 const sliceChanges = 1_000;
 
 /** Creates iterators that check a bucket against its sum at some moment. */
 export type Verifier = (bucket: LevelBucket, iterator: LevelIterator) => LevelIterator;
 
-/** The sums of one database. */
+/** Tracks the sum of checksums for each bucket of one database, and verifies iterations against it. */
 export class Checksums {
-  /** LevelDB's content has one of these: while a batch is being written, it is unknown whether a reader sees it. */
+  /** While a batch is being written, this holds both the old and the new sums, because a reader may see either. */
   #sums: readonly Uint32Array[];
 
   /** @param root undefined for an empty database. @throws {BackendError} "corrupt" */
@@ -75,7 +75,7 @@ export class Checksums {
     this.#sums = this.#sums.slice(-1);
   }
 
-  /** For iterators over whole buckets that see the database as it is now. They return values without checksums. */
+  /** Returns a verifier for iterators that scan a whole bucket in its current state. It also strips the checksums. */
   verifier(): Verifier {
     const candidates = this.#sums;
     return (bucket, iterator) => {

@@ -45,7 +45,7 @@ function linkOrCopy(from: string, to: string): Promise<void> {
   return link(from, to).catch(() => copyFile(from, to));
 }
 
-/** LevelDB has removed it since the directory was read. */
+/** Ignores a missing file, because LevelDB may have removed it since the directory was listed. */
 function ignoreMissing(error: NodeJS.ErrnoException): void {
   if (error.code !== "ENOENT") throw error;
 }

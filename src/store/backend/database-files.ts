@@ -5,7 +5,7 @@ import { suspectName } from "./segments/segment-log.ts";
 /** Files that LevelDB reads when it opens a database. */
 const contentName = /^(?:CURRENT|MANIFEST-\d{6,20}|\d{6,20}\.(?:ldb|sst|log))$/;
 const tableName = /\.(?:ldb|sst)$/;
-/** Files that it recreates: its lock, its own log messages, and temporary files. */
+/** Matches the files that LevelDB recreates: its lock, its diagnostic logs and temporary files. */
 const transientName = /^(?:LOCK|LOG|LOG\.old|\d{6,20}\.dbtmp)$/;
 
 export function isContent(name: string): boolean {
@@ -21,7 +21,7 @@ export function isTable(name: string): boolean {
   return tableName.test(name) && isContent(name);
 }
 
-/** Changes that are not in a table yet. */
+/** Whether the file is a LevelDB log, which holds the changes that are not in a table yet. */
 export function isLog(name: string): boolean {
   return name.endsWith(".log") && isContent(name);
 }

@@ -1,7 +1,7 @@
 // The databases of one member, all in its store's directory:
 //
 //   CURRENT, *.seg ...   the database in use, unless another one has replaced it
-//   IN-USE               the number of the one that has
+//   IN-USE               the number of the database in use, once the original one has been replaced
 //   PREPARED             the number of a complete one that waits to take over
 //   <number>/            databases: in use, complete, or being created; numbers increase
 //   sent-<number>/       files being sent to another member
@@ -29,7 +29,7 @@ const sentPrefix = "sent-";
 /** Release 1.0 saved the key index in this file. */
 const savedIndexName = "key-index";
 
-/** Whether an entry of the store's directory is part of the store. A disk of its own has other entries too. */
+/** Whether a directory entry belongs to the store. If the directory is a mount point, it has other entries too. */
 export function isStoreEntry(name: string): boolean {
   const isDatabase = numberPattern.test(name.replace(sentPrefix, ""));
   return isDatabase || isDatabaseFile(name) || [inUseName, preparedName, savedIndexName].includes(name);
@@ -55,6 +55,10 @@ export interface OpenDatabase {
   readonly level: LevelPort;
 }
 
+/**
+ * Opens, creates and removes the databases in a store's directory. Besides the one in use there is at most one
+ * successor, which takes over atomically when PREPARED is renamed to IN-USE.
+ */
 export class Databases {
   readonly options: DatabasesOptions;
   readonly #dir: string;
@@ -62,7 +66,7 @@ export class Databases {
   readonly #engine: LevelEngine;
   readonly #logger: Pick<Logger, "warn"> | undefined;
   #lastNumber = 0;
-  /** Path of the database that is being created, or is complete. */
+  /** The path of the database that will replace the one in use, whether or not it is complete yet. */
   #successor: string | undefined;
 
   constructor(options: DatabasesOptions) {
@@ -81,8 +85,8 @@ export class Databases {
       await disk.makeDirectory(this.#dir);
       await disk.syncDirectory(dirname(this.#dir));
     }
-    // A killed process may have renamed a pointer without a sync, and the database that the old one names is removed
-    // below.
+    // A killed process may have renamed PREPARED to IN-USE without a sync. The rename must be durable before the
+    // previous database is removed below.
     await disk.syncDirectory(this.#dir);
     const path = (await this.#readPointer(inUseName)) ?? this.#dir;
     await this.#repair(path);
@@ -97,7 +101,7 @@ export class Databases {
     return { path, level };
   }
 
-  /** The database that was complete when the process exited. */
+  /** Opens the database that PREPARED names, if there is one. */
   async openComplete(): Promise<OpenDatabase | undefined> {
     const path = await this.#readPointer(preparedName);
     if (path === undefined) return undefined;
@@ -105,7 +109,7 @@ export class Databases {
     return this.#open(path, { create: false });
   }
 
-  /** Creates an empty database in place of any earlier one. */
+  /** Creates an empty successor database, removing any earlier successor. */
   async create(): Promise<OpenDatabase> {
     const path = await this.#makeSuccessor();
     return this.#open(path, { create: true });
@@ -121,13 +125,13 @@ export class Databases {
       return await this.#open(path, { create: false });
     } catch (error) {
       await files.close();
-      // If this fails as well, the next start removes it.
+      // If the removal fails as well, the next start removes the directory.
       await this.remove(path).catch(() => undefined);
       throw error;
     }
   }
 
-  /** Durable when it resolves. Everything in the database must be durable already. */
+  /** Durably marks the database as complete by writing PREPARED. Its content must already be durable. */
   async complete(path: string): Promise<void> {
     const disk = this.#disk;
     await disk.syncDirectory(path);

@@ -29,16 +29,19 @@ import type { SharedFiles } from "./shared-files.ts";
 type State =
   | { readonly kind: "open" }
   | { readonly kind: "failed"; readonly error: BackendError }
-  /** Another backend has replaced it, and owns the database now. */
+  /** A successor has replaced this backend. */
   | { readonly kind: "superseded" }
   | { readonly kind: "closed" };
 
 interface LevelBackendOptions {
   /** The directory with this database and others. */
   readonly databases: Databases;
-  /** For waiting until a full disk has free space again. */
+  /** Times the retries on a full disk. Without a clock, a full disk fails the write like any other error. */
   readonly clock: Clock | undefined;
-  /** @default none yet */
+  /**
+   * A successor shares its predecessor's listeners.
+   * @default an empty set
+   */
   readonly fullListeners?: FullListeners;
 }
 
@@ -49,8 +52,9 @@ interface WriteOptions {
 }
 
 /**
- * Segments and a LevelDB in one directory. Two batches: the open one collects changes; a commit closes it and writes it
- * while the next one fills. Only one is written at a time, so a crash loses only the latest batches.
+ * A backend that keeps the history in segment files and the buckets in LevelDB, both in one directory. The open batch
+ * collects changes. A commit closes that batch and writes it while the next one fills. Only one batch is written at a
+ * time, so a crash loses only the latest batches.
  */
 export class LevelBackend implements Backend {
   readonly history: SegmentLog;
@@ -64,7 +68,10 @@ export class LevelBackend implements Backend {
   readonly #writer: BatchWriter;
   readonly #collector: GarbageCollector;
   readonly #writes = new SerialQueue();
-  /** Batches and spills. A spill cannot wait in `#writes`, where commits wait for the end of its hold. */
+  /**
+   * Serializes the file writes of batches and spills. A spill runs during a hold, so in `#writes` it would deadlock
+   * behind a commit that is waiting for the hold to end.
+   */
   readonly #fileWrites = new SerialQueue();
   readonly #levelCompactions = new SerialQueue();
   #state: State = { kind: "open" };
@@ -74,14 +81,14 @@ export class LevelBackend implements Backend {
   #consistentIndex: ConsistentIndex;
   /** The position in the last batch, or in the database if there was none. */
   #recordedIndex: ConsistentIndex;
-  /** No batch is written until it resolves. */
+  /** This is set during a hold. No batch is written until it resolves. */
   #held: PromiseWithResolvers<void> | undefined;
   /** Batches without `sync` were written since the last synced one. */
   #isUnsynced = false;
   /** Records were committed since the database was opened. */
   #hasAppended = false;
   #scrubDamage: Error | undefined;
-  /** Removes the predecessor. */
+  /** The background removal of the predecessor's files, which `close` waits for. */
   #removing: Promise<void> | undefined;
 
   constructor(database: LoadedDatabase, { databases, clock, fullListeners = new Set() }: LevelBackendOptions) {
@@ -293,7 +300,7 @@ export class LevelBackend implements Backend {
     try {
       await this.#databases.useComplete();
     } catch (cause) {
-      // It is unknown which of the two the next start will find.
+      // The switch may or may not be durable, so it is unknown which database the next start will use.
       const error = new BackendError("write", "Cannot switch to the new backend", { cause });
       this.#state = { kind: "failed", error };
       throw error;
@@ -341,7 +348,7 @@ export class LevelBackend implements Backend {
       await this.#databases.options.engine.verify?.(disk, this.#path);
       await this.history.scrub(disk);
     } catch (error) {
-      // The files of a backend that has been replaced are removed.
+      // Errors are expected once the backend is no longer open. For example, a replaced backend's files are removed.
       if (this.#state.kind !== "open") return;
       if (!isDamage(error)) throw error;
       this.#scrubDamage ??= error as Error;
@@ -384,7 +391,7 @@ export class LevelBackend implements Backend {
   }
 
   async #writeOpenBatch({ sync, isNeverEmpty = false }: WriteOptions, atMoment?: () => void): Promise<void> {
-    // Another caller may have started to hold before this code runs.
+    // This loops because a new hold may begin between the release of the last one and this continuation.
     while (this.#held !== undefined && this.#state.kind === "open") await this.#held.promise;
     this.#assertUsable();
     for (const hook of this.#hooks) hook();
@@ -398,7 +405,6 @@ export class LevelBackend implements Backend {
     this.#open = new Batch();
     this.#writing = { batch, bytes };
     try {
-      // In this tick, as late values must be those of this batch.
       const operations = this.#checksums.prepare(batch, this.#level, this.#clock);
       await this.#writeFiles(async () => {
         await this.#writer.write({ segments, operations: await operations, bytes }, sync);
@@ -409,7 +415,8 @@ export class LevelBackend implements Backend {
       this.#writing = undefined;
     }
     if (segments.bytes === 0 || this.#hasAppended) return;
-    // Each process that writes leaves an unsealed segment, and the next one rewrites it.
+    // The previous process may have left an unsealed segment. The first append triggers the collection that rewrites
+    // it.
     this.#hasAppended = true;
     this.collectGarbage();
   }

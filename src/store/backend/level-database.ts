@@ -24,11 +24,10 @@ interface LevelDatabaseOptions {
   readonly path: string;
   /** The options that the database was opened with. */
   readonly tuning: { readonly writeBufferSize: number };
-  /** For yielding to other work. Without it a batch of any size is copied at once. */
+  /** Lets a large batch yield to the event loop. Without a clock, a batch of any size is copied in one tick. */
   readonly clock?: Pick<Clock, "yield"> | undefined;
 }
 
-/** LevelDB as the backend needs it. */
 export class LevelDatabase implements LevelPort {
   readonly #database: Database;
   readonly #options: LevelDatabaseOptions;
@@ -66,7 +65,7 @@ export class LevelDatabase implements LevelPort {
       : this.#largeBatch(operations, { ...options, clock });
   }
 
-  /** LevelDB writes on its own thread, but the copy it writes from is made here. */
+  /** Builds a batch in slices. LevelDB writes on its own thread, but copying the data for it blocks the event loop. */
   async #largeBatch(
     operations: Iterable<LevelOperation>,
     options: { readonly sync: boolean; readonly clock: Pick<Clock, "yield"> },
@@ -79,7 +78,7 @@ export class LevelDatabase implements LevelPort {
         else batch.del(operation.key);
       }
       await options.clock.yield();
-      // The changes collected so far were lost with the closed database.
+      // Reopening the database discards the unfinished batch, so start again.
       if (this.#reopening !== undefined || this.#opening !== opening) {
         return this.batch(operations, options);
       }
@@ -115,8 +114,8 @@ export class LevelDatabase implements LevelPort {
   }
 
   /**
-   * A remote client may read a snapshot very slowly: so reopening waits only for the current read, and ends the
-   * iteration.
+   * A remote client may read a snapshot very slowly. So that reopening need not wait for the whole iteration, the next
+   * read fails once reopening has begun.
    */
   #interruptibleIterator(iterator: LevelIterator): LevelIterator {
     const walk = this.#trackIterator(iterator);
@@ -152,9 +151,8 @@ export class LevelDatabase implements LevelPort {
   }
 
   /**
-   * LevelDB does not continue after a failed write: its log may end in half a record, and errors of background work
-   * persist. When reopened, it reads its log up to the last whole record. That needs room for the tables it writes from
-   * it.
+   * Reopens the database, because LevelDB cannot continue after a failed write: its log may end in a partial record,
+   * and background errors persist. Reopening converts the log's complete records to tables, which needs disk space.
    */
   recover(bytes: number): Promise<boolean> {
     this.#recovering ??= this.#recover(bytes).finally(() => {
@@ -228,7 +226,7 @@ async function directoryBytes(path: string): Promise<number> {
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-/** Operations that fit into one event loop tick. */
+/** Splits the operations into slices that are small enough to copy in one event loop tick. */
 function* sliceOperations(operations: Iterable<LevelOperation>): Generator<LevelOperation[]> {
   let slice: LevelOperation[] = [];
   let bytes = 0;

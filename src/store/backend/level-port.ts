@@ -5,7 +5,7 @@ export type LevelOperation =
   | { readonly type: "put"; readonly key: Buffer; readonly value: Buffer }
   | { readonly type: "del"; readonly key: Buffer };
 
-/** From inclusive, to exclusive. */
+/** A range of LevelDB keys that includes `gte` and excludes `lt`. */
 export interface StoredBounds {
   readonly gte: Buffer;
   readonly lt: Buffer;
@@ -30,8 +30,8 @@ export interface LevelPort {
   get(key: Buffer): Promise<Buffer | undefined>;
   getMany(keys: Buffer[]): Promise<(Buffer | undefined)[]>;
   /**
-   * Atomic. With `sync` the log that contains it is durable when it resolves. Earlier batches may be in earlier logs,
-   * which are not synced. The operations may be read again, and until it resolves.
+   * Writes the operations atomically. With `sync`, the log file that contains them is durable when this resolves, but
+   * earlier log files are not synced. `operations` may be iterated several times until then.
    */
   batch(operations: Iterable<LevelOperation>, options: { readonly sync: boolean }): Promise<void>;
   /** The last key-value within the bounds. */
@@ -43,17 +43,17 @@ export interface LevelPort {
   /** Deletes everything within the bounds; not atomic. */
   clear(bounds: StoredBounds): Promise<void>;
   /**
-   * After a batch hit a full disk: true once the database accepts batches again and there is room for this many bytes,
-   * false otherwise. Keeps everything that earlier batches wrote. Reads work meanwhile, or wait.
+   * Tries to recover after a batch has hit a full disk. Returns whether the database accepts batches again and has room
+   * for `bytes`. Earlier batches are preserved, and concurrent reads either succeed or wait.
    */
   recover(bytes: number): Promise<boolean>;
   /** Rewrites the key-values within the bounds without deleted and overwritten ones. */
   compact(bounds: StoredBounds): Promise<void>;
   diskBytes(): Promise<number>;
   /**
-   * Puts the database's current files into an empty directory of the same file system. They may be read, but not opened
-   * there. Nothing may be written meanwhile. Background work may remove a file; then no copy of the files can be opened
-   * either.
+   * Copies or links the database's files into an empty directory on the same file system. The copy may be read, but not
+   * opened as a database in place. No batch may be written meanwhile. If LevelDB's background compaction removes a
+   * table at the wrong moment, the copy is incomplete and fails to open.
    */
   copyTo(path: string): Promise<void>;
   /** Unfinished iterations fail. */

@@ -2,8 +2,8 @@
 export const receivedBlockBytes = 1 << 20;
 
 /**
- * Received checkpoint files that are synced together while the next ones arrive: with the first of them the file system
- * writes the metadata of all. Up to twice as many files are open.
+ * Received checkpoint files are synced in groups of this size while the next ones arrive, because the first fsync
+ * writes the file system metadata for the whole group. Up to twice as many files are open.
  */
 export const filesSyncedTogether = 32;
 

@@ -45,7 +45,8 @@ export async function loadDatabase(database: OpenDatabase, databases: Databases)
     const meta = (await Array.fromAsync(entries("meta"))).flat();
     const [index, term] = [indexKey, termKey].map((wanted) => meta.find(({ key }) => key.equals(wanted))?.value);
     await log.load(entries("segments"));
-    // Without a root record LevelDB's files may have been lost, and the segments are all that is left of the data.
+    // Without a root record, LevelDB's files may have been lost. The segments are then kept, as they are the only data
+    // left.
     if (root !== undefined) await log.removeUnlisted();
     await removeOldData(migration);
     return { ...database, checksums, log, consistentIndex: decodePosition(index, term) };

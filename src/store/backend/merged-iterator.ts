@@ -45,6 +45,6 @@ export async function* mergedIterator(
 
 function pushPending(chunk: BucketEntry[], change: PendingChange): void {
   if (change.value === undefined) return;
-  // Copied, since pending values are still to be written, and the caller may free what it gets.
+  // The value is copied because it has yet to be written, and the caller may free the buffers that it receives.
   chunk.push({ key: change.storedKey.subarray(1), value: Buffer.from(change.value) });
 }

@@ -30,14 +30,14 @@ const spareShare = 0.25;
 
 export interface MigrationProgress {
   readonly doneBytes: number;
-  /** undefined while the old data is measured. */
+  /** The total is undefined during the first pass, which measures the old data. */
   readonly totalBytes: number | undefined;
 }
 
 export interface Migration {
   readonly path: string;
   readonly level: LevelPort;
-  /** Must be empty. It has the new segments afterwards. */
+  /** Receives the new segments. It must be empty at the start. */
   readonly log: SegmentLog;
   freeBytes(): Promise<number>;
   /** Makes everything that LevelDB has written durable. */
@@ -63,7 +63,8 @@ export async function migrate(migration: Migration, generation: number): Promise
   try {
     await convert(migration, { generation, totalBytes, writer });
   } catch (error) {
-    // The old release would never remove them, and the disk may be full. If this fails, the next attempt removes them.
+    // Remove the new segments, because the old release never would and the disk may be full. If this fails, the next
+    // migration removes them.
     for (const { file } of log.segments) await file.remove().catch(() => undefined);
     throw error;
   }
@@ -96,7 +97,7 @@ async function convert(migration: Migration, { generation, totalBytes, writer }:
   await writer.write({ isLast: false });
 }
 
-/** Removes what remains of the old format in a database that has format 3. A crash may have interrupted that. */
+/** Removes the old format's keys from a migrated database. It runs at every start, as a crash may interrupt it. */
 export async function removeOldData({ level, makeDurable }: Migration): Promise<void> {
   if ((await level.last(oldKeys)) === undefined) return;
   await level.clear(oldKeys);
@@ -104,7 +105,7 @@ export async function removeOldData({ level, makeDurable }: Migration): Promise<
   await level.compact(oldKeys);
 }
 
-/** The size of the old data. It is compressed on disk, so it must be read to know that. */
+/** Returns the uncompressed size of the old data, which requires reading it, and checks for enough disk space. */
 async function measure({ path, level, freeBytes, onProgress }: Migration, generation: number): Promise<number> {
   let totalBytes = 0;
   for (const bucket of storedBuckets) {

@@ -3,12 +3,13 @@ import type { Disk } from "../../platform/base/index.ts";
 import { isStoreEntry } from "./databases.ts";
 
 const suffix = ".damaged";
-/** A store that is a mount point or a link stays on its disk, and gets these directories instead. */
+/** A store whose directory is a mount point or a symbolic link is moved into these subdirectories, not renamed. */
 const [insideName, unfinishedName] = ["damaged", "damaged.partial"];
 
 /**
- * Moves a closed store out of the way, durably, and returns its new path. If a store was already moved aside, that one
- * has more data and is kept, and this one is removed. After a crash it must be repeated before the store is opened.
+ * Durably moves a closed store out of the way, and returns its new path. If an earlier store was already moved aside,
+ * the earlier one has more data, so it is kept and the current one is removed. If a crash interrupts this function, it
+ * must be called again before the store is opened.
  */
 export async function moveAside(disk: Disk, path: string): Promise<string> {
   const [beside, inside] = [path + suffix, `${path}/${insideName}`];

@@ -12,7 +12,9 @@ import { verifyTables } from "./recovery/verify-tables.ts";
 interface LevelOptions extends Pick<DatabasesOptions, "segmentBytes" | "onMigration"> {
   /** Created with mode 0700 if it does not exist. */
   readonly path: string;
-  /** For what LevelDB does not do itself: segments, files from other members, and which database is in use. */
+  /**
+   * Accesses the files that LevelDB does not manage: segments, received files, and the IN-USE and PREPARED pointers.
+   */
   readonly disk: Disk;
   /**
    * Size of LevelDB's memory table and of its log file. Two may be in memory at a time, and every start replays one.
@@ -24,7 +26,7 @@ interface LevelOptions extends Pick<DatabasesOptions, "segmentBytes" | "onMigrat
    * fails the backend like any other failed write.
    */
   readonly clock?: Clock;
-  /** Called with a description of repairs. */
+  /** Receives a warning when the database is repaired. */
   readonly logger?: Pick<Logger, "warn">;
 }
 

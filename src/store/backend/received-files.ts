@@ -9,7 +9,7 @@ export class ReceivedFiles implements FilesSink {
   readonly #disk: Disk;
   readonly #dir: string;
   readonly #names = new Set<string>();
-  /** Filled with received bytes, while the other one is written. */
+  /** Received bytes are gathered in `#block` while `#otherBlock` is being written, and then the two are swapped. */
   #block: Buffer;
   #otherBlock: Buffer;
   #gatheredBytes = 0;
@@ -17,7 +17,7 @@ export class ReceivedFiles implements FilesSink {
   /** Position of the next block in its file. */
   #position = 0;
   #current: DiskFile | undefined;
-  /** Written, but not durable yet. */
+  /** The files that have been written completely but not synced yet. */
   #written: DiskFile[] = [];
   #syncing: Promise<void> = Promise.resolve();
   #failure: { readonly error: unknown } | undefined;
@@ -77,7 +77,7 @@ export class ReceivedFiles implements FilesSink {
     }
   }
 
-  /** All files are durable, with their names, when it resolves. */
+  /** Resolves when all files and their directory entries are durable. */
   async allDurable(): Promise<void> {
     await this.#allSynced();
     await this.#disk.syncDirectory(this.#dir);
@@ -99,7 +99,7 @@ export class ReceivedFiles implements FilesSink {
     this.#throwFailure();
   }
 
-  /** The previous syncs must have finished. */
+  /** Starts syncing the written files in the background. The previous group of syncs must have finished. */
   #syncWritten(): void {
     this.#throwFailure();
     const files = this.#written;
@@ -118,7 +118,7 @@ export class ReceivedFiles implements FilesSink {
     await this.#writing;
     const block = this.#block.subarray(0, this.#gatheredBytes);
     this.#writing = this.#current!.write(block, this.#position);
-    // The caller that awaits it gets the error.
+    // This only prevents an unhandled rejection. The error is thrown where `#writing` is next awaited.
     this.#writing.catch(() => undefined);
     this.#position += block.length;
     this.#gatheredBytes = 0;

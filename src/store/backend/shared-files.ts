@@ -1,6 +1,6 @@
 import type { DiskFile } from "../../platform/base/index.ts";
 
-/** Files of a backend. Close it soon: until then the disk keeps data overwritten since. */
+/** A set of backend files to send or copy. Close it soon, because it keeps obsolete files on disk. */
 export interface SharedFiles {
   readonly files: readonly SharedFile[];
   open(name: string): Promise<Pick<DiskFile, "read" | "close">>;

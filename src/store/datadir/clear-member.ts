@@ -5,7 +5,7 @@ import { isOccupied, isReplacementUnfinished, type MemberLocation, replaceMember
 import { memberTools, withStoppedMember } from "./data-dir.ts";
 import { exists } from "./new-directory.ts";
 
-/** A separate WAL counts too, because it survives the loss of the data disk. */
+/** Whether any member data exists. A separate WAL directory counts too, as it survives the loss of the data disk. */
 export async function hasMemberData({ dataDir, walDir }: MemberLocation): Promise<boolean> {
   if ((await isReplacementUnfinished(dataDir)) || (await isOccupied(join(dataDir, "member")))) return true;
   return walDir !== "" && (await exists(walDir)) && (await readdir(walDir)).some((name) => name.endsWith(".wal"));
@@ -16,7 +16,7 @@ export function clearMember(location: MemberLocation, now: Date): Promise<readon
   const label = `removed-${now.toISOString().replace(/[-:]|\.\d+/g, "")}` as const;
   const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
   return withStoppedMember({ ...location, tools }, async () => {
-    // Without a member, this directory would make the host a proxy.
+    // The `proxy` directory is moved too, because without member data it would make etcd start as a proxy.
     const proxy = join(location.dataDir, "proxy");
     const kept = (await exists(proxy)) ? [`${proxy}.${label}`] : [];
     for (const path of kept) await rename(proxy, path);

@@ -10,14 +10,17 @@ interface MemberClone {
   /** A bbolt file with its checksum. */
   readonly path: string;
   readonly clusterId: bigint;
-  /** A member that has never run: it would otherwise forget its votes and the entries that it has acknowledged. */
+  /** This member must never have run, or it would forget its votes and the entries that it has acknowledged. */
   readonly memberId: bigint;
-  /** Must not exist, or be empty. */
+  /** The data directory to create. If it already exists, it must be empty. */
   readonly dataDir: string;
   readonly walDir: string;
 }
 
-/** @returns the number of live keys @throws {Error} naming what is damaged, or the system's error; nothing is left */
+/**
+ * @returns the number of live keys
+ * @throws {Error} if the file is damaged or I/O fails, after removing the partial result
+ */
 export async function cloneMember(clone: MemberClone, tools: MemberTools): Promise<number> {
   const { path, clusterId, memberId } = clone;
   const file = await openStoreFile(path);

@@ -35,7 +35,7 @@ export interface CopiedLog {
   readonly hardState: HardState;
   readonly snapshot: Snapshot | undefined;
   readonly lastIndex: number;
-  /** undefined if the log does not contain the index. */
+  /** Returns the term of the entry at this index, or undefined if the log does not contain it. */
   termAt(index: number): number | undefined;
   /** Entries with a higher index, committed or not. */
   entriesAfter(index: number): readonly Entry[];
@@ -96,7 +96,7 @@ interface LogToAdapt {
   readonly log: CopiedLog;
   /** The last log entry in the store. */
   readonly place: { readonly index: number };
-  /** Version of the program that will use it: `3.5.17`. */
+  /** The version of the etcd that will use the log, such as `3.5.17`. */
   readonly program: string;
   readonly isUpstream?: boolean;
 }
@@ -124,11 +124,11 @@ export async function adaptLog(
   }
 }
 
-// A cluster's version is the lowest of its members' and never decreases. Moving a whole member to an older program is
-// the exception: the store gets the new version, and so does a snapshot at which the log begins from now on, since the
-// entries before it still have the old one.
+// A cluster's version is the lowest version of its members, and normally does not decrease. Moving a member's data to
+// an older etcd must lower it. The new version is written to the store and to a new snapshot, at which the log then
+// begins, because the earlier entries still contain the old version.
 
-/** After all configuration changes up to the store's position in the log. */
+/** Derives the raft configuration from the membership, and so as of the store's position in the log. */
 export function toConfState(membership: MembershipStore): ConfState {
   const idsOf = (isLearner: boolean): bigint[] =>
     membership
@@ -138,7 +138,11 @@ export function toConfState(membership: MembershipStore): ConfState {
   return { ...emptyConfState, voters: idsOf(false), learners: idsOf(true) };
 }
 
-/** @param program `3.5.17` or `3.4.0` @returns whether the cluster's version was higher */
+/**
+ * Lowers the cluster version to that of the etcd that will use the data, if necessary.
+ * @param program the version of that etcd, such as `3.5.17`
+ * @returns whether the version was lowered
+ */
 export function lowerVersion(membership: MembershipStore, program: string, { logger }: MemberTools): boolean {
   const { clusterVersion } = membership;
   if (clusterVersion === undefined || !isNewer(clusterVersion, program)) return false;
@@ -155,7 +159,10 @@ interface Seal {
   readonly membership: MembershipStore;
   /** The store's position in the log. */
   readonly place: { readonly index: number; readonly term: number };
-  /** The members, and the keys of the v2 store. @default the members */
+  /**
+   * The data of the new snapshot, with the members and the v2 keys.
+   * @default only the members
+   */
   readonly v2State?: Buffer | undefined;
 }
 
@@ -179,8 +186,8 @@ export async function startLogAtStoreIndex(
   }
 }
 
-// Log entries that are not in the store yet are applied by the next program, which may be older than the one that wrote
-// them. Pure functions.
+// The following functions convert log entries that are not in the store yet. The etcd that will apply them may be older
+// than the one that wrote them.
 
 const { InternalRaftRequest, Request } = etcdserverpb;
 
@@ -206,7 +213,7 @@ export function adaptEntry(
   return data === undefined ? entry : { ...entry, data };
 }
 
-/** Upstream members from 3.6 on have no v2 store, and exit on v2 requests. Earlier ones know only one form. */
+/** Upstream etcd exits on v2 requests from 3.6 on, so the entry is emptied. Earlier versions need the plain v2 form. */
 function adaptV2KeyRequest(
   { request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>,
   program: string,
@@ -215,20 +222,20 @@ function adaptV2KeyRequest(
   return isBesideRange ? Request.encode(request) : undefined;
 }
 
-/** Whether it uses the v2 store for anything but the members' own attributes. */
+/** Whether the entry is a v2 request that sets neither a member's attributes nor the cluster version. */
 export function isUsersV2Request(entry: Entry): boolean {
   const requested = decodeLogRequest(entry);
   return requested?.kind === "v2" && decodeV2Request(requested.request) === undefined;
 }
 
-/** The cluster change in an entry, in either form, except its configuration; undefined if there is none. */
+/** Returns the entry's `ClusterChange`, in v2 or v3 form, if it has one. Configuration changes do not count. */
 export function clusterChangeIn(entry: Entry): ClusterChange | undefined {
   const requested = decodeLogRequest(entry);
   if (requested === undefined) return undefined;
   return requested.kind === "v2" ? decodeV2Request(requested.request) : decodeClusterRequest(requested.request);
 }
 
-/** undefined: unchanged. */
+/** Lowers the version in a v2 request that sets the cluster version. Returns undefined if no change is needed. */
 function adaptV2(request: etcdserverpb.Request, program: string): Buffer | undefined {
   const change = decodeV2Request(request);
   if (change?.kind !== "version" || !isNewer(change.version, program)) return undefined;

@@ -62,8 +62,8 @@ export class DataInUseError extends Error {
 }
 
 /**
- * The user that root switches to when it accesses existing data. Data partly owned by root needs root's permissions, so
- * its symlinks are checked instead.
+ * Returns the user that root should switch to before it accesses existing data. If the data has mixed owners, root
+ * keeps its privileges, so this checks for untrusted symlinks instead and returns undefined.
  * @throws {UntrustedLinkError}
  */
 export async function findDataOwner(dataDir: string): Promise<Account | undefined> {
@@ -78,7 +78,7 @@ export async function findDataOwner(dataDir: string): Promise<Account | undefine
 }
 
 /**
- * For commands that need root's permissions in these directories. Empty paths are skipped.
+ * Checks for untrusted symlinks before a command uses these directories as root. Empty paths are skipped.
  * @throws {UntrustedLinkError}
  */
 export async function rejectLinksIn(...paths: readonly string[]): Promise<void> {
@@ -108,7 +108,7 @@ export async function withStoppedMember<T>(
 }
 
 async function lockWithin(dataDir: string, tools: MemberTools, waitMs: number): Promise<DataDirLock> {
-  // A timer of the clock would not keep the process alive.
+  // This uses `setTimeout` because the timers of `tools.clock` do not keep the process alive.
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(new Error("waited long enough")), waitMs);
   try {
@@ -122,9 +122,9 @@ async function lockWithin(dataDir: string, tools: MemberTools, waitMs: number): 
 }
 
 export interface DataDirWait {
-  /** 0 or less: no limit. */
+  /** How long to wait for the lock. Zero or less means no limit. */
   readonly timeoutMs: number;
-  /** Called once if the wait is long. */
+  /** Called once if the wait lasts longer than `lockNoteMs`. */
   note(): void;
 }
 
@@ -148,7 +148,7 @@ function lockQuietly(dataDir: string, { clock, logger }: MemberTools, signal?: A
   return lockDataDir(dataDir, { clock, log, ...(signal === undefined ? {} : { signal }) });
 }
 
-/** Data that is half replaced must not be read. */
+/** Releases the lock and throws if a replacement of the data was interrupted, as that data must not be read. */
 async function rejectUnfinished(dataDir: string, lock: DataDirLock): Promise<DataDirLock> {
   if (!(await isReplacementUnfinished(dataDir))) return lock;
   lock.release();
@@ -165,14 +165,17 @@ export async function isFileLocked(path: string): Promise<boolean> {
   return locks.split("\n").some((line) => line.includes(" FLOCK ") && line.includes(" WRITE ") && hasInode(line, ino));
 }
 
-/** `1: FLOCK  ADVISORY  WRITE 708 08:01:1234 0 EOF` */
+/** Tests a line of /proc/locks, such as `1: FLOCK ADVISORY WRITE 708 08:01:1234 0 EOF`, where 1234 is the inode. */
 function hasInode(line: string, inode: bigint): boolean {
   return new RegExp(` [0-9a-f]+:[0-9a-f]+:${inode} `).test(line);
 }
 
 // Reads the member list from the data of a stopped member.
 
-/** Reads a copy that shares most files with the original. @throws {Error} if the data is in use or missing */
+/**
+ * Opens a temporary copy of the store, so that the original is not modified.
+ * @throws {Error} if the data is in use or missing
+ */
 export async function stoppedMembers(dataDir: string): Promise<readonly ClusterMember[]> {
   const { upstreamStore, store } = memberPaths(dataDir);
   if (!(await isOccupied(store))) {

@@ -21,7 +21,7 @@ import { writeOrigin } from "./origin.ts";
 import { checkSameStore, openStoreFile } from "./store-file.ts";
 
 interface MemberExport extends MemberImport {
-  /** Version of the program that will use it, `3.4.0`; undefined: the cluster's version does not change. */
+  /** The version of the etcd that will use the data, such as `3.4.0`. If undefined, the cluster version is kept. */
   readonly targetVersion: string | undefined;
 }
 
@@ -57,7 +57,8 @@ export async function exportMember(
         const program = targetVersion ?? membership.clusterVersion ?? etcdVersion;
         await adaptLog({ wal: target.wal, log, place, program, isUpstream: true }, tools);
         const isLowered = targetVersion !== undefined && lowerVersion(membership, targetVersion, tools);
-        // Upstream does not start during a downgrade to another version than its own, and 3.4 cannot end one.
+        // Upstream etcd refuses to start during a downgrade to a version other than its own, and 3.4 cannot end a
+        // downgrade.
         if (isLowered || hasV34Members(membership.clusterVersion)) membership.forgetDowngrade();
         const v2State = await v2StateFor(program, { backend, membership }, tools);
         if (isLowered || v2State !== undefined) {

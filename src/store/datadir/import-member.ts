@@ -37,11 +37,11 @@ import { checkV2BackupOrigin, isV2BackupStore } from "./v2-backup.ts";
 export interface MemberImport {
   /** Data directory of a stopped upstream member. It is only read. */
   readonly from: string;
-  /** Directory of its WAL; empty if in the data directory. */
+  /** The member's WAL directory, or "" if the WAL is in the data directory. */
   readonly walDir: string;
-  /** Must not exist, or be empty. */
+  /** The data directory to create. If it already exists, it must be empty. */
   readonly to: string;
-  /** From `computeOrigin`. It is stored in the new directory. */
+  /** Identifies the source data (see `computeOrigin`). It is stored in the new directory. */
   readonly origin?: string | undefined;
   /** Rejects the data of a member that has run. */
   readonly onlyJustRestored?: boolean;
@@ -59,7 +59,7 @@ export interface MovedMember extends VerifiedStore {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly memberNames: readonly string[];
-  /** The last log entry in the store, and in the log. */
+  /** `storeIndex` is the last entry applied to the store, and `lastIndex` is the last entry in the WAL. */
   readonly storeIndex: number;
   readonly lastIndex: number;
 }
@@ -89,7 +89,7 @@ export async function importMember(
       const isV2Backup = await isV2BackupStore(file.bolt);
       if (isV2Backup) checkV2BackupOrigin(from, log);
       const missing = isV2Backup ? (["key"] as const) : [];
-      // The v2 store is in the log and its snapshots.
+      // Bucket `v2store` is skipped, because `importV2Keys` rebuilds it from the WAL and its snapshot.
       const filled = { file: file.bolt, metadata: place, leftOut: ["v2store", ...missing] as const };
       await fillStore(target.store, filled, {
         tools,
@@ -229,14 +229,16 @@ interface UpstreamStore {
 interface UpstreamPosition {
   readonly index: number;
   readonly term: number;
-  /** Members of 3.4 only count entries that change the key space: the store may contain more of the others. */
+  /**
+   * Set for a 3.4 store, whose index advances only on key writes. It may already include later entries of other kinds.
+   */
   readonly isOfKeysOnly: boolean;
 }
 
 /**
- * The store that an upstream member would start from: its own, or the one that came with a leader's snapshot, if the
- * log begins with that and a crash came before it was used. The caller must close it.
- * @throws {Error} if neither is complete up to the beginning of the log
+ * Opens the store that an upstream member would start from. This is normally its own. If the member crashed after it
+ * logged a leader's snapshot but before it switched to it, it is the received store. The caller must close it.
+ * @throws {Error} if neither store reaches the beginning of the log
  */
 async function openUpstreamStore(
   paths: { readonly snap: string; readonly upstreamStore: string },
@@ -266,7 +268,7 @@ async function openUpstreamStore(
   return { file, place: { index: begin, term, isOfKeysOnly: false } };
 }
 
-/** Members of 3.4 do not store the term. */
+/** Returns the stored term, or looks it up in the WAL, because 3.4 members do not store it. */
 function findTerm(log: CopiedLog, index: number, stored: number | undefined): number {
   const term = stored ?? log.termAt(index);
   if (term !== undefined) return term;
@@ -341,7 +343,7 @@ function apply(entry: Entry, membership: MembershipStore): void {
 
 const firstTermSnapshot = /^0{15}1-[0-9a-f]{16}\.snap$/;
 
-/** Checks only the file names: cheap, but not sufficient. */
+/** A cheap test of the file names only. `isJustRestored` must confirm a positive result. */
 export async function looksJustRestored({ wal, snap }: MemberPaths): Promise<boolean> {
   const [logs, snapshots] = await Promise.all([namesIn(wal, ".wal"), namesIn(snap, ".snap")]);
   return logs.length === 1 && snapshots.length === 1 && firstTermSnapshot.test(snapshots[0]!);
@@ -362,7 +364,7 @@ interface UpstreamInfo {
   /** Version of the cluster: `3.4.0`. */
   readonly version: string | undefined;
   readonly revision: bigint;
-  /** As in the store: names, or IDs. */
+  /** The names of the members in the store. A member without a name is listed by its ID. */
   readonly members: readonly string[];
 }
 
@@ -394,7 +396,7 @@ export async function importInPlace(
 ): Promise<{ readonly moved: MovedMember; readonly keptAt: readonly string[] }> {
   const { dataDir } = options;
   const to = importedDir(await findStoreDisk(dataDir));
-  // Left by an interrupted import: the upstream member may have run since.
+  // The remains of an interrupted import are not reused, because the upstream member may have run since.
   await removeRemains(to);
   try {
     const moved = await importMember({ ...options, from: dataDir, walDir: separateWalDir(options), to }, tools);

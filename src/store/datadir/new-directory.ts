@@ -19,8 +19,8 @@ const unfinishedName = ".partial";
 const lastName = "member";
 
 /**
- * Where a directory is created until it is complete: beside its name; or inside it if it exists and is empty, since it
- * may be a mount point, or be in a directory where this user may not write.
+ * Returns the temporary path at which a directory is built. It is normally beside the target. If the target exists, it
+ * is inside it, because the target may be a mount point or have a parent that this user cannot write to.
  */
 export async function unfinishedPath(path: string): Promise<string> {
   return (await exists(path)) ? join(path, unfinishedName) : path.replace(/\/+$/, "") + unfinishedName;
@@ -62,7 +62,7 @@ async function namesInOrder(dir: string): Promise<string[]> {
   return names.sort((a, b) => Number(a === lastName) - Number(b === lastName));
 }
 
-/** Whether the path is free, or a directory with nothing but empty disks and the remains of a killed process. */
+/** Whether the path does not exist, or holds only empty mounted or linked disks and the remains of a killed process. */
 export async function isVacant(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return !(await exists(path));
@@ -80,7 +80,10 @@ async function listContent(path: string): Promise<string[]> {
   return (await readdir(path)).filter((name) => name !== unfinishedName && name !== "lost+found");
 }
 
-/** Like `makeDirectory`, for a data directory that `hasDisks`. `fill` creates an ordinary one, with its WAL inside. */
+/**
+ * Like `makeDirectory`, for a data directory with mount points or links (see `hasDisks`). `fill` builds an ordinary
+ * data directory, including the WAL, whose parts are then moved into place.
+ */
 export async function fillDisks<T>(location: MemberLocation, fill: (building: string) => Promise<T>): Promise<T> {
   const built = join(await findStoreDisk(location.dataDir), unfinishedName);
   await removeRemains(built);
@@ -94,7 +97,7 @@ export async function fillDisks<T>(location: MemberLocation, fill: (building: st
   }
 }
 
-/** Fills a vacant data directory, whatever its disks. */
+/** Fills a vacant data directory, whether or not it contains mount points or links. */
 export async function makeDataDir<T>(dataDir: string, fill: (building: string) => Promise<T>): Promise<T> {
   return (await hasDisks(dataDir)) ? fillDisks({ dataDir, walDir: "" }, fill) : makeDirectory(dataDir, fill);
 }

@@ -43,7 +43,7 @@ const singleMember = {
 
 /** The status of a snapshot, and the result of its test restore. */
 export interface TestRestore {
-  /** As `etcdutl snapshot status` prints them. */
+  /** The values that `etcdutl snapshot status` prints. */
   readonly status: StoreStatus;
   /** The HashKV shared by the snapshot and the restored store, with its revisions. */
   readonly store: VerifiedStore;
@@ -68,7 +68,7 @@ export async function testRestore(path: string, scratch: string, tools: MemberTo
   }
 }
 
-/** The restore has compared data in memory; this reads it from the disk. */
+/** Reopens the restored store and compares it again, because the restore's own comparison may have read from memory. */
 async function readBack({ bolt }: StoreFile, dataDir: string, tools: MemberTools): Promise<VerifiedStore> {
   const { store: path } = memberPaths(dataDir);
   const backend = await openLevelBackend({ path, disk: tools.disk });
@@ -79,10 +79,10 @@ async function readBack({ bolt }: StoreFile, dataDir: string, tools: MemberTools
   }
 }
 
-// The store of a member whose WAL is lost or damaged, which is enough for a new member. It is read like a snapshot,
-// through a copy and a bbolt file, which are removed when it is closed.
+// A member's store is enough to restore from, even if its WAL is lost or damaged. To read the store like a snapshot, it
+// is copied and converted to a temporary bbolt file, which is removed on close.
 
-/** A file in every database. */
+/** Every LevelDB database has a file with this name. */
 const databaseMark = "CURRENT";
 
 /**
@@ -127,7 +127,10 @@ async function holdsDatabase(path: string): Promise<boolean> {
   return found.includes(true);
 }
 
-/** Beside the store, where there is room and tables can be shared; elsewhere if that directory is read-only. */
+/**
+ * Chooses a directory for temporary files. It prefers the store's own file system, where files can be hard-linked, and
+ * falls back to the system's temporary directory if that location is not writable.
+ */
 async function chooseScratchParent(store: string): Promise<string> {
   const beside = (await isPinned(store)) ? store : dirname(store);
   try {

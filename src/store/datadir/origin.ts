@@ -8,7 +8,7 @@ import { type MemberLocation, memberPaths } from "../../platform/host/index.ts";
 
 const originPath = (dataDir: string): string => join(dataDir, "member", "ORIGIN");
 
-/** @param conversion - What else decides the result, such as the target version. */
+/** @param conversion - Describes the other inputs that affect the result, such as the target version. */
 export async function computeOrigin({ dataDir, walDir }: MemberLocation, conversion: string): Promise<string> {
   const { wal } = memberPaths(dataDir, walDir);
   const hash = createHash("sha256");
@@ -22,7 +22,7 @@ export async function hasOrigin(dataDir: string, origin: string): Promise<boolea
   return (await readFile(originPath(dataDir), "utf8").catch(() => undefined)) === origin;
 }
 
-/** For a directory that is being built, and is synced as a whole. */
+/** Writes the ORIGIN file without a sync, because the directory being built is synced as a whole later. */
 export async function writeOrigin(building: string, origin: string | undefined): Promise<void> {
   if (origin !== undefined) await writeFile(originPath(building), origin, { flag: "wx", mode: 0o600 });
 }

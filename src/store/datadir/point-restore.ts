@@ -36,16 +36,16 @@ export interface Point {
 
 interface PointRestore {
   readonly point: Point;
-  /** As in the member's settings. */
+  /** The member's `--name`, `--initial-cluster` and `--initial-advertise-peer-urls`. */
   readonly member: { readonly name: string; readonly initialCluster: string; readonly advertisePeerUrls: string };
   /** The rest of the cluster token is derived from the data, so members with different data never form one cluster. */
   readonly tokenPrefix: string;
   /**
-   * The revision after the restore, above the one restored; everything before it counts as compacted. Undefined: not
-   * raised.
+   * Given the restored revision, returns the higher revision at which the new cluster starts, or undefined to keep it.
+   * If the revision is raised, all earlier revisions count as compacted.
    */
   raised(revision: number): number | undefined;
-  /** Must not exist, or be empty. */
+  /** The data directory to create. If it already exists, it must be empty. */
   readonly dataDir: string;
   readonly walDir: string;
 }
@@ -58,7 +58,7 @@ export interface RestoredPoint {
   readonly token: string;
 }
 
-/** @throws {Error} naming what is damaged or inconsistent, or the system's error; nothing is left then */
+/** @throws {Error} if the data is damaged or inconsistent, or I/O fails, after removing the partial result */
 export async function restorePoint(
   { point, member, tokenPrefix, raised, dataDir, walDir }: PointRestore,
   tools: MemberTools,
@@ -201,7 +201,7 @@ async function* liveKeys(store: Store, key: string, end: string): AsyncGenerator
 
 interface PointReading {
   readonly point: Point;
-  /** Latin1, as in `RangeQuery`. */
+  /** The range to read, as latin1 strings with the same meaning as in `RangeQuery`. */
   readonly key: string;
   readonly end: string;
   /** Directory for the store, which is removed afterwards; must not exist, or be empty. */

@@ -33,11 +33,11 @@ import { checkSameStore } from "./store-file.ts";
 interface MemberRestore {
   readonly file: BoltFile;
   readonly first: FirstMembers;
-  /** Must not exist, or be empty. */
+  /** The data directory to create. If it already exists, it must be empty. */
   readonly dataDir: string;
-  /** Must not exist, or be empty; "": the default, in the data directory. */
+  /** The WAL directory, which must be empty if it exists. With "", the WAL goes in the data directory. */
   readonly walDir: string;
-  /** The new latest revision, with everything up to it compacted; undefined: as in the file. */
+  /** If set, the store starts at this revision and is compacted up to it. Otherwise it keeps the file's revision. */
   readonly bumpedRevision: number | undefined;
   /**
    * Changes the store after it was compared with the file. @returns the members of the new cluster, as many as in
@@ -46,12 +46,12 @@ interface MemberRestore {
   readonly change?: (backend: Backend) => Promise<FirstMembers>;
 }
 
-/** The members of the old cluster are not in the new one, which agrees on its own version. */
+/** A restore skips these buckets, because the new cluster has its own members and decides its own version. */
 export const leftOutOfRestore = ["cluster", "members", "members_removed"] as const;
 
 /**
- * Creates the data directory of a new cluster's member from a store. It is created atomically; a kill may leave only a
- * WAL next to it.
+ * Creates the data directory of a new cluster's member from a store. The directory appears atomically, but a killed
+ * process may leave a separate WAL directory behind.
  * @throws {BoltError | RevisionPairError | SnapshotRejectedError} if the file is damaged, or the system's error
  */
 export function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
@@ -88,7 +88,7 @@ export async function buildMember(
   });
 }
 
-/** The directory itself may be one that only root can remove. */
+/** Removes the WAL's files. A failure to remove the directory is ignored, because that may need root. */
 async function removeWal(walDir: string): Promise<void> {
   for (const name of (await readdir(walDir)).filter(isOwnFile)) await rm(join(walDir, name), { force: true });
   await rmdir(walDir).catch(() => undefined);
@@ -222,7 +222,7 @@ export async function fillStore(
 
 interface FirstMembersText {
   readonly name: string;
-  /** `m1=http://10.0.0.1:2380,m2=...` */
+  /** The value of `--initial-cluster`, such as `m1=http://10.0.0.1:2380,m2=...`. */
   readonly initialCluster: string;
   readonly token: string;
   /** This member's URLs, separated by commas. */
@@ -246,7 +246,10 @@ export function firstMembers(text: FirstMembersText): FirstMembers {
   return { members, own };
 }
 
-/** In order of their IDs. @throws {Error} */
+/**
+ * Parses `--initial-cluster`, and returns the members sorted by ID.
+ * @throws {Error}
+ */
 export function parseFirstMembers(initialCluster: string, token: string): readonly ClusterMember[] {
   const listed = parseInitialCluster(initialCluster).map(({ name, peerUrls }) => ({ name, peerUrls: hrefs(peerUrls) }));
   rejectSharedUrls(listed.flatMap(({ peerUrls }) => peerUrls));

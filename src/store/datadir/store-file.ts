@@ -1,5 +1,5 @@
-// A store as one file: bbolt's pages, followed by their SHA-256 if the file is a snapshot. A file copied from a data
-// directory has no checksum. Pages are larger than a sector, so the file length shows whether there is one.
+// A store file consists of bbolt pages, followed by their SHA-256 if the file is a snapshot. A file copied from a data
+// directory has no checksum. The page size is a multiple of 512 bytes, so 32 extra bytes indicate a checksum.
 import { createHash } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { type Clock, crc32c, type Logger } from "../../platform/base/index.ts";
@@ -80,7 +80,7 @@ async function checkSum(handle: FileHandle, path: string, pagesBytes: number): P
   throw new Error(`expected sha256 ${expected.toString("hex")}, got ${found.toString("hex")}: ${path} is damaged`);
 }
 
-// Identifies files mistaken for a snapshot: most often they contain one.
+// The magic numbers of file types that are mistaken for a snapshot, usually because they contain one.
 
 const packed: readonly (readonly [name: string, firstBytes: string])[] = [
   ["a gzip", "1f8b"],
@@ -98,7 +98,7 @@ const encrypted: readonly (readonly [name: string, firstBytes: string])[] = [
 const tarMark = { at: 257, text: "ustar" };
 const headBytes = 512;
 
-/** The problem in a few words, with the remedy; undefined for unknown files. */
+/** Describes a file that is not a snapshot for an error message. Returns undefined if its type is not recognized. */
 async function describeFileType(file: FileHandle): Promise<string | undefined> {
   const { bytesRead, buffer } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0);
   if (bytesRead === 0) return "the file is empty: use another copy";
@@ -228,7 +228,7 @@ function mismatchError(what: string, ofFile: number, ofStore: number): Error {
   );
 }
 
-/** 0 for no key-values. */
+/** Computes a checksum of the key-values that both stores must share. It is 0 for an empty bucket. */
 async function bucketChecksum(
   bucket: Bucket,
   chunks: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>,
@@ -237,7 +237,7 @@ async function bucketChecksum(
   for await (const pairs of chunks) {
     for (const pair of pairs) {
       const { key, value } = pair;
-      // A restore replaces the lineage.
+      // The lineage is excluded from the comparison, because a restore replaces it.
       const isOwn = bucket === "meta" && (ownMetaKeys.has(key.toString("latin1")) || key.equals(lineageKey));
       const isImplied = bucket === "auth" && isFirstAuthRevision(pair);
       if (!isOwn && !isImplied) sum = crc32c(crc32c(sum, key), value);

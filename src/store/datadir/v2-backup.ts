@@ -6,7 +6,7 @@ import { decodeV2State, isNewer, isVersionDecided } from "../membership/index.ts
 import { type CopiedLog, clusterChangeIn } from "./copied-log.ts";
 import { openStoreFile } from "./store-file.ts";
 
-/** A server creates these at its first start. A file that lacks only some of them is damaged. */
+/** A server creates these buckets at its first start. A v2 backup has none, whereas a damaged store may lack some. */
 const serverBuckets = ["key", "lease", "auth"];
 
 export async function isV2BackupStore(bolt: BoltFile): Promise<boolean> {
@@ -14,7 +14,7 @@ export async function isV2BackupStore(bolt: BoltFile): Promise<boolean> {
   return names.includes("meta") && !serverBuckets.some((name) => names.includes(name));
 }
 
-/** False also if the store cannot be read. */
+/** Whether the directory is a v2 backup. Returns false if its store cannot be read. */
 export async function isV2Backup(dataDir: string): Promise<boolean> {
   const file = await openStoreFile(memberPaths(dataDir).upstreamStore).catch(() => undefined);
   if (file === undefined) return false;
@@ -25,12 +25,15 @@ export async function isV2Backup(dataDir: string): Promise<boolean> {
   }
 }
 
-/** Upstream's snapshots have the events that added the members; the appliance's have none, and no v2 keys either. */
+/**
+ * An empty v2 event history identifies a snapshot of the appliance, which has no v2 keys. In upstream's snapshots, the
+ * history has at least the events that added the members.
+ */
 const emptyHistory = '"StartIndex":0,"LastIndex":0}';
 
 /**
- * The appliance keeps v2 keys in its backend, and logs their changes in a form that the backup command drops. So does
- * it with its cluster version.
+ * Rejects a v2 backup that cannot contain the v2 keys. The appliance keeps those in its backend, and logs their changes
+ * and its cluster version in a form that the backup command drops.
  * @throws {Error} unless the log looks like that of an upstream member with a v2 store
  */
 export function checkV2BackupOrigin(dataDir: string, { snapshot, entriesAfter }: CopiedLog): void {

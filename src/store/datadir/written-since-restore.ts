@@ -1,5 +1,5 @@
-// Whether restored data are still as they were restored. The WAL decides: it has the writes that are not in the store
-// yet, and changes of users and leases, which do not raise the revision.
+// This file detects whether restored data has been modified. It reads the WAL instead of the store's revision, because
+// the WAL also has unapplied writes, and changes to users and leases, which do not raise the revision.
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,19 +12,19 @@ import { copyLog } from "./copied-log.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { firstTerm } from "./restore-member.ts";
 
-/** Reads a copy, so the member may be running. True also if the WAL cannot show that nothing was written. */
+/** Returns true unless the WAL proves that nothing was written. It reads a copy, so the member may be running. */
 export async function isWrittenSinceRestore(
   { wal, snap }: Pick<MemberPaths, "wal" | "snap">,
   tools: MemberTools,
 ): Promise<boolean> {
   const scratch = await mkdtemp(join(tmpdir(), "etcd-restore-"));
   try {
-    // Restarts alone do not write enough to fill a segment.
+    // A second segment implies writes, because restarts alone do not fill the first one.
     if ((await readdir(wal)).filter((name) => name.endsWith(".wal")).length > 1) return true;
     const copy = { wal: join(scratch, "wal"), snap: join(scratch, "snap") };
     const logger = { ...tools.logger, info: () => undefined, warn: () => undefined };
     const log = await copyLog({ wal, snap }, copy, { ...tools, logger });
-    // A later snapshot hides the entries before it.
+    // A snapshot from after the restore counts as a write, because the entries before it are not read.
     return log.snapshot?.metadata.term !== firstTerm || log.entriesAfter(0).some(isWrite);
   } catch {
     return true;
@@ -33,7 +33,7 @@ export async function isWrittenSinceRestore(
   }
 }
 
-/** Everything except the entries of elections, starts, logins and health checks. */
+/** Whether the entry changes data. Elections, member starts, logins and health checks do not count. */
 function isWrite(entry: Entry): boolean {
   if (entry.type !== EntryType.normal) return true;
   const found = decodeLogRequest(entry);

@@ -8,7 +8,7 @@ export interface HeapNode<Item> {
   position: number;
 }
 
-/** Items by time, the earliest first. Insertion and removal cost O(log n). */
+/** A binary min-heap of items ordered by deadline. Insertion and removal cost O(log n). */
 export class DeadlineHeap<Item> {
   readonly #nodes: HeapNode<Item>[] = [];
 

@@ -11,7 +11,7 @@ export interface Checkpoint {
 
 interface ExpiryQueueOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
-  /** undefined: no checkpoints. */
+  /** The time between two checkpoints of a lease, or undefined if checkpoints are disabled. */
   readonly checkpointIntervalMs: number | undefined;
 }
 
@@ -21,7 +21,7 @@ export class ExpiryQueue {
   readonly #checkpointIntervalMs: number | undefined;
   readonly #expiries = new DeadlineHeap<Lease>();
   readonly #checkpoints = new DeadlineHeap<Lease>();
-  /** Assigns deadlines to the leases that existed at promotion. undefined once all have one. */
+  /** This generator assigns deadlines to the leases that existed at promotion. It is cleared when it finishes. */
   #starting: Generator<undefined, void> | undefined;
   /** A lease that has no deadline yet counts its TTL from this time. */
   #startedMs = 0;
@@ -32,8 +32,8 @@ export class ExpiryQueue {
   }
 
   /**
-   * Gives every lease its TTL plus `extendMs`, so that clients have a chance to find the new leader. Handles the first
-   * `startStepLeases` of them; `continueStart` handles the rest.
+   * Gives every lease its TTL plus `extendMs`, so that clients have time to find the new leader. This does only the
+   * first step of the work, and the caller must call `continueStart` for the rest.
    */
   addAll(leases: Iterable<Lease>, extendMs: number): void {
     this.#startedMs = this.#clock.monotonicMs() + extendMs;
@@ -99,7 +99,7 @@ export class ExpiryQueue {
     else time.deadlineMs = deadlineMs;
   }
 
-  /** Zero or less once it has expired. */
+  /** Returns the time until the lease expires, which is zero or negative once it has expired. */
   remainingMs(lease: Lease): number {
     return this.deadlineMs(lease) - this.#clock.monotonicMs();
   }
@@ -108,12 +108,12 @@ export class ExpiryQueue {
     return this.#findTime(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
   }
 
-  /** undefined if the lease has no deadline yet; see `addAll`. */
+  /** Returns the lease's timing state, or undefined if this queue has not given it a deadline yet (see `addAll`). */
   #findTime({ time }: Lease): LeaseTime | undefined {
     return time?.owner === this ? time : undefined;
   }
 
-  /** Up to `max` expired leases, the longest expired first. They are returned again if they still exist later. */
+  /** Returns up to `max` expired leases. A lease that is not revoked within `expiredRetryMs` is returned again. */
   expired(max: number): Lease[] {
     const nowMs = this.#clock.monotonicMs();
     const found: Lease[] = [];

@@ -5,17 +5,17 @@ import type { SortedKeys } from "./sorted-keys.ts";
 /** A lease as stored by every member. */
 export interface Lease {
   readonly id: bigint;
-  /** As granted, in seconds: at least this member's minimum. */
+  /** The effective TTL, which is the granted TTL raised to this member's minimum. */
   readonly ttlSeconds: number;
-  /** As in the log entry, and so the same on all members. */
+  /** The TTL from the log entry. This is the value that is persisted, because it is the same on all members. */
   readonly storedTtlSeconds: number;
   /** Remaining TTL at the last checkpoint; 0 if there was none, or if the lease was renewed since. */
   remainingTtlSeconds: number;
   /** This member has proposed a checkpoint that is not applied yet. A renewal must cancel that one too. */
   isCheckpointProposed: boolean;
-  /** Attached keys, latin1. */
+  /** The keys attached to the lease, as latin1 strings. */
   readonly keys: SortedKeys;
-  /** Only known on the primary. */
+  /** Only the primary sets this, so that a promotion in progress does not give a revoked lease a deadline. */
   isRevoked: boolean;
   /** Used only by `ExpiryQueue`. */
   time: LeaseTime | undefined;
@@ -26,8 +26,8 @@ export interface LeaseTime {
   readonly owner: object;
   deadlineMs: MonotonicMs;
   /**
-   * When to examine it again: at its deadline, or earlier, since a renewal changes only the deadline. So renewing costs
-   * nothing, and a lease that is still alive at that time is requeued.
+   * Schedules the next expiry check, which may be before the deadline. A renewal updates only `deadlineMs`, to avoid a
+   * heap operation, and a lease that is still alive at the check is requeued.
    */
   expiry: HeapNode<Lease>;
   checkpoint: HeapNode<Lease> | undefined;

@@ -29,10 +29,10 @@ export interface LessorOptions {
 }
 
 export type Renewal =
-  /** `forgetCheckpoint`: also propose a checkpoint with `remainingTtl` 0, since the old one is no longer valid. */
+  /** If `forgetCheckpoint` is set, the caller must clear the old checkpoint by proposing a `remainingTtl` of 0. */
   | { readonly kind: "renewed"; readonly ttl: bigint; readonly forgetCheckpoint: boolean }
   | { readonly kind: "not-found" }
-  /** Past its deadline but not yet revoked: try again after `onSettled`. */
+  /** The lease is past its deadline but not revoked yet. The caller should retry after `onSettled`. */
   | { readonly kind: "expired" }
   | { readonly kind: "not-primary" };
 
@@ -60,7 +60,11 @@ export interface LeaseDeadline {
  */
 type Role = { readonly kind: "secondary" } | { readonly kind: "primary"; readonly times: ExpiryQueue };
 
-/** Leases and the keys attached to them. Stored in bucket `lease`: 8 bytes of ID, big-endian, to a leasepb.Lease. */
+/**
+ * The lessor tracks the leases and their attached keys. Grants and revocations are applied from the raft log on every
+ * member, but only the primary (the leader) tracks deadlines and renews leases. Bucket `lease` maps each ID, as 8
+ * big-endian bytes, to a leasepb.Lease.
+ */
 export class Lessor {
   readonly #options: LessorOptions;
   readonly #leases = new ShardedMap<bigint, Lease>(hashOfId);
@@ -77,8 +81,8 @@ export class Lessor {
   }
 
   /**
-   * Depends on this member's election timeout. So the proposer raises a TTL to it, and the stored TTL is that of the
-   * log entry.
+   * The minimum TTL depends on this member's election timeout, so it may differ between members. The proposer therefore
+   * raises a TTL to its own minimum, and all members store the TTL from the log entry.
    */
   get minTtlSeconds(): number {
     return this.#options.minTtlSeconds;
@@ -179,8 +183,8 @@ export class Lessor {
   }
 
   /**
-   * Attaches a key to a lease, and detaches it from any other. ID 0 only detaches, and so does an unknown lease
-   * (false).
+   * Attaches a key to a lease and detaches it from its previous one. With ID 0 or an unknown ID, the key is only
+   * detached. Returns false for an unknown ID.
    */
   attach(id: bigint, key: string): boolean {
     const before = this.#leaseWith(key);
@@ -199,7 +203,7 @@ export class Lessor {
   }
 
   /**
-   * V8 interns strings looked up in a map, which takes longer than the rest of a put: skipped while no key has a lease.
+   * Skips the lookup while no key has a lease, because V8 interns the string, which costs more than the rest of a put.
    */
   #leaseWith(key: string): Lease | undefined {
     return this.#leaseOfKey.size === 0 ? undefined : this.#leaseOfKey.get(key);
@@ -269,12 +273,12 @@ export class Lessor {
     this.#role = { kind: "primary", times };
   }
 
-  /** One more step of a promotion; false when it is complete. Until then some leases cannot expire. */
+  /** Runs one more step of a promotion, and returns whether steps remain. Until then, some leases cannot expire. */
   continuePromotion(): boolean {
     return this.#role.kind === "primary" && this.#role.times.continueStart();
   }
 
-  /** This member is no longer the leader: leases do not expire here. */
+  /** Discards all deadlines when this member loses the leadership, because only the leader expires leases. */
   demote(): void {
     this.#role = { kind: "secondary" };
     for (const id of [...this.#settledListeners.keys()]) this.#settle(id);

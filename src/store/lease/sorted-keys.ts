@@ -6,7 +6,7 @@ const joinedChunksMax = 10_000;
 
 /** The keys of a lease in byte order. Most leases have few keys, some a million. */
 export class SortedKeys implements Iterable<string> {
-  /** Ascending keys in chunks. Only a single chunk may be empty. */
+  /** The keys in ascending order, split into chunks. A chunk may be empty only if it is the only one. */
   readonly #chunks: string[][] = [[]];
 
   add(key: string): void {
@@ -19,7 +19,8 @@ export class SortedKeys implements Iterable<string> {
     else if (chunk[place] === key) return;
     else chunk.splice(place, 0, key);
     if (chunk.length <= chunkKeysMax) return;
-    // Keys added in ascending order fill their chunks.
+    // A key added at the end starts a new chunk, so that ascending inserts leave full chunks instead of half-empty
+    // ones.
     const first = place === chunkKeysMax ? place : chunk.length >>> 1;
     this.#chunks.splice(at + 1, 0, chunk.splice(first));
   }
@@ -35,7 +36,7 @@ export class SortedKeys implements Iterable<string> {
     return true;
   }
 
-  /** The first key >= this one. */
+  /** Returns the first key that is greater than or equal to `key`. */
   from(key: string): string | undefined {
     const at = this.#chunkFor(key);
     const chunk = this.#chunks[at]!;

@@ -7,16 +7,14 @@ const clusterVersionMin = "3.0.0";
 /** The oldest storage version that an appliance member reports. */
 const storageVersionMin = "3.5.0";
 
-/**
- * The storage version that members from 3.6 on report: the one for the cluster's version; undefined before it has one.
- */
+/** Returns the storage version that members report since 3.6, or undefined if the cluster has no version yet. */
 export function toStorageVersion(clusterVersion: string | undefined): string | undefined {
   if (clusterVersion === undefined) return undefined;
   return isNewer(clusterVersion, storageVersionMin) ? clusterVersion : storageVersionMin;
 }
 
 interface VersionsView {
-  /** `3.5.0`; undefined until one was set. */
+  /** The cluster version, such as `3.5.0`, or undefined if none has been set yet. */
   readonly clusterVersion: string | undefined;
   readonly downgrade: Downgrade;
   /** The version that each member runs, `3.5.17`; undefined for one that could not be queried. */
@@ -41,7 +39,7 @@ export function nextClusterVersion(view: VersionsView): string | undefined {
   return isAllowed ? toClusterVersion(wanted) : undefined;
 }
 
-/** undefined if any is unknown. */
+/** Returns the lowest of the members' versions, or undefined if any of them is unknown. */
 function lowestVersion(servers: readonly (string | undefined)[]): Version | undefined {
   let lowest: Version | undefined;
   for (const text of servers) {
@@ -54,16 +52,16 @@ function lowestVersion(servers: readonly (string | undefined)[]): Version | unde
 
 /** The version that a member runs. */
 export interface MemberVersion {
-  /** `3.7.4` */
+  /** The full server version, such as `3.7.4`. */
   readonly server: string;
-  /** An appliance that can be in a cluster of any version since 3.4. */
+  /** Whether the member is an appliance that can run in a cluster of any version since 3.4. */
   readonly isFlexible: boolean;
 }
 
 /**
- * Some members run the target version of the downgrade, and all others are appliances, which need not be replaced: it
- * is complete, as the former keep the cluster's version down. (etcd: versionsMatchTarget)
- * @param members undefined for one that could not be queried
+ * Whether a downgrade is complete (etcd: versionsMatchTarget). Every member that is not flexible must run the target
+ * version. There must be at least one such member, because only those keep the cluster version from rising again.
+ * @param members has undefined for each member that could not be queried
  */
 export function isDowngraded(
   { enabled, targetVersion }: Downgrade,

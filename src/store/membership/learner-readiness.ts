@@ -1,7 +1,7 @@
 /** Fraction of the leader's log that a learner must have before it may be promoted (etcd: readyPercent). */
 const readyShare = 0.9;
 
-/** `match`: last index known to be stored by the learner, and by the leader itself. */
+/** Compares raft's match index of the learner, which is its last replicated entry, with that of the leader. */
 export function isLearnerReady(match: { readonly learner: number; readonly leader: number }): boolean {
   return match.learner >= match.leader * readyShare;
 }

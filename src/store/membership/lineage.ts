@@ -12,9 +12,9 @@ const ancestorsMax = 16;
 export interface Lineage {
   /** The members that the restore created; empty if the cluster was never restored. */
   readonly founders: readonly bigint[];
-  /** By the clock of the restoring machine, and later than that of any ancestor; 0 if never restored. */
+  /** The time of the restore by the restoring machine's clock, or 0 if there was none. It exceeds every ancestor's. */
   readonly restoredAtMs: number;
-  /** The present and former members of the first cluster. A snapshot has no cluster ID, so they stand for it. */
+  /** The present and former members of the original cluster. They identify it, because a snapshot has no cluster ID. */
   readonly origin: readonly bigint[];
   /** IDs of the restored clusters between the first one and this one, the latest last. */
   readonly ancestors: readonly bigint[];
@@ -49,7 +49,7 @@ export function encodeLineage(lineage: Lineage): Buffer {
   return Buffer.from(JSON.stringify(lineage, (_, value) => (typeof value === "bigint" ? formatHexId(value) : value)));
 }
 
-/** undefined for any other value: it only affects proxies, so it must not stop a restore. */
+/** Returns undefined for an invalid value. The lineage only affects proxies, so it must not make a restore fail. */
 function decodeLineage(stored: Buffer): Lineage | undefined {
   try {
     const { founders, restoredAtMs, origin, ancestors } = JSON.parse(stored.toString());

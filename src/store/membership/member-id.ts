@@ -1,6 +1,6 @@
 import { assert } from "../../platform/base/index.ts";
 
-/** 20 bytes. */
+/** Computes the 20-byte SHA-1 digest. */
 export type Sha1 = (bytes: Buffer) => Buffer;
 
 interface MemberIdInput {

@@ -3,7 +3,7 @@ export function byId(a: ClusterMember, b: ClusterMember): number {
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
 }
 
-/** It has published its name, so it has run at least once. */
+/** Whether the member has published its name, which shows that it has run at least once. */
 export function isStarted(member: ClusterMember): boolean {
   return member.name !== "";
 }

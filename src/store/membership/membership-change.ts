@@ -1,7 +1,7 @@
 import type { ClusterMember } from "../../platform/base/index.ts";
 import type { Attributes } from "./member-json.ts";
 
-/** Changes of members and their voting rights: through raft, one at a time. */
+/** A change to the members or their voting rights. Raft processes such changes one at a time. */
 export type ConfigurationChange =
   | {
       readonly kind: "add";
@@ -20,8 +20,8 @@ export type ConfigurationChange =
       readonly id: bigint;
       readonly peerUrls: readonly string[];
       /**
-       * Whether it is a learner already. Without this, upstream members treat a learner as a voter from then on; as all
-       * members must agree, so does the appliance.
+       * Whether the member is currently a learner. If an update omits this, upstream members record the learner as a
+       * voter. The appliance does the same, because all members must agree.
        */
       readonly isLearner: boolean;
     };
@@ -30,12 +30,12 @@ export type ConfigurationChange =
 export type ClusterChange =
   /** A member publishes its attributes. */
   | { readonly kind: "attributes"; readonly id: bigint; readonly attributes: Attributes }
-  /** `3.5.0`: the version that all members understand. */
+  /** Sets the cluster version, such as `3.5.0`, which is the version that all members understand. */
   | { readonly kind: "version"; readonly version: string }
   | { readonly kind: "downgrade"; readonly downgrade: Downgrade };
 
 export interface Downgrade {
   readonly enabled: boolean;
-  /** `3.4.0`; empty while not enabled. */
+  /** The version to downgrade to, such as `3.4.0`. It is empty while no downgrade is enabled. */
   readonly targetVersion: string;
 }

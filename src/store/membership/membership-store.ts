@@ -48,7 +48,7 @@ export class MembershipStore implements MembershipView {
     this.#onWrite = onWrite;
   }
 
-  /** In order of their IDs. */
+  /** The members are sorted by ID. */
   members(): ClusterMember[] {
     return [...this.#members.values()].sort(byId);
   }
@@ -80,7 +80,7 @@ export class MembershipStore implements MembershipView {
     validateChange(this, change, this.#learnersMaxFor(change));
   }
 
-  /** 3.4 members allow only one learner. While there may be any, all members must decide as they do. */
+  /** etcd 3.4 allows only one learner. While the cluster may have 3.4 members, all members must apply that limit. */
   #learnersMaxFor(change: ConfigurationChange): number | undefined {
     const isOld = this.#version === undefined || isNewer(firstWithMoreLearners, this.#version);
     if (isOld) return learnersMaxDefault;
@@ -135,13 +135,13 @@ export class MembershipStore implements MembershipView {
     }
   }
 
-  /** For data that leaves the cluster; not a replicated change. */
+  /** Clears the downgrade state locally, without raft. Use it only on exported data. */
   forgetDowngrade(): void {
     this.#downgrade = { enabled: false, targetVersion: "" };
     this.#backend.delete("cluster", downgradeKey);
   }
 
-  /** A lowered version rises again: this ends the downgrade, see `Downgrades.cancel`. */
+  /** Whether this version raises a downgraded cluster again, which ends the downgrade (see `Downgrades.cancel`). */
   #risesAboveTarget(version: string): boolean {
     const { enabled, targetVersion } = this.#downgrade;
     if (!enabled || this.#version !== targetVersion) return false;

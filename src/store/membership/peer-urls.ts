@@ -3,7 +3,7 @@ import { etcdError } from "../../platform/base/index.ts";
 const httpUrl = /^https?:\/\/(\[[0-9a-fA-F:.%a-z]+\]|[^:/?#[\]\s]*):\d*(\?[^#\s]*)?$/;
 const unixUrl = /^unixs?:\/\/\S+$/;
 
-/** At least one, each http or https with host and port and without path, or unix or unixs. */
+/** Whether there is at least one URL, and each is either http(s) with a port and no path, or unix(s). */
 export function arePeerUrls(urls: readonly string[]): boolean {
   return urls.length > 0 && urls.every((url) => httpUrl.test(url) || unixUrl.test(url));
 }

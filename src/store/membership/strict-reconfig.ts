@@ -9,9 +9,9 @@ export const healthIntervalMs = 5_000;
 /** Which members this member can reach at the moment. */
 export interface ReachableMembers {
   readonly ownId: bigint;
-  /** Reached for at least `healthIntervalMs`. Need not contain `ownId`. */
+  /** The members that have been reachable for at least `healthIntervalMs`. The set need not contain `ownId`. */
   readonly connected: ReadonlySet<bigint>;
-  /** Reachable now. */
+  /** The members that are reachable now, however briefly. */
   readonly active: ReadonlySet<bigint>;
 }
 

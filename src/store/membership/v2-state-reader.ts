@@ -6,10 +6,10 @@ import { isVersion } from "./version.ts";
 
 /** The cluster as described in a raft snapshot. */
 export interface V2State {
-  /** In order of their IDs. */
+  /** The members are sorted by ID. */
   readonly members: readonly ClusterMember[];
   readonly removedIds: readonly bigint[];
-  /** `3.5.0`; undefined until the cluster has set one. */
+  /** The cluster version, such as `3.5.0`, or undefined if none has been set yet. */
   readonly clusterVersion: string | undefined;
   /**
    * Whether it contains more than the cluster's own data: keys, directories or users (etcd 3.5:
@@ -51,7 +51,10 @@ export function decodeV2State(bytes: Buffer): V2State {
   };
 }
 
-/** After all users and roles are deleted, some empty directories and the auth flag remain. */
+/**
+ * Whether a top-level node holds user data. /2 holds v2 auth data, and keeps its empty directories and the auth flag
+ * after all users and roles are deleted, so those do not count.
+ */
 function isCustom(name: string, node: Node): boolean {
   if (name === "0") return false;
   const below = [...listChildren(node).values()];
@@ -75,7 +78,7 @@ function parseId(name: string, { path }: Node): bigint {
   return BigInt(`0x${name}`);
 }
 
-/** Empty for a file, and for a missing node. */
+/** Returns a directory's children by name. The map is empty for a file or a missing node. */
 function listChildren(node: Node | undefined): Children {
   const children = node?.json.Children ?? null;
   if (node === undefined || children === null) return new Map();
@@ -92,7 +95,7 @@ function parseNode(path: string, json: unknown): Node {
   return { path, value, json: object };
 }
 
-/** All identifiers of the tree are in names and strings, so no number needs to be exact. */
+/** Plain `JSON.parse` is precise enough here, because the tree has its 64-bit IDs only in names and strings. */
 function parse(bytes: Buffer): unknown {
   try {
     return JSON.parse(bytes.toString());

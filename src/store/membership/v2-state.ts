@@ -11,7 +11,7 @@ import { type ClusterMember, formatHexId, goJsonString } from "../../platform/ba
 import { isStarted } from "./member.ts";
 import { encodeAttributes, encodeRaftAttributes } from "./member-json.ts";
 
-/** Size of the tree's event history. etcd writes into the list it reads, so all entries must exist. */
+/** The size of the v2 event history. etcd uses the decoded array as its ring buffer, so every slot must exist. */
 const eventHistoryCapacity = 1000;
 const neverExpires = "0001-01-01T00:00:00Z";
 
@@ -24,7 +24,7 @@ interface ClusterView {
 /** A directory, or a file's text. */
 type Tree = { readonly [name: string]: Tree } | string;
 
-/** The node /0. */
+/** Encodes the directory /0, which holds the members and the cluster version. */
 export function encodeV2Cluster(view: ClusterView): string {
   return encodeNode("/0", clusterTree(view));
 }

@@ -36,7 +36,8 @@ export function isNewer(text: string, than: string): boolean {
 }
 
 /**
- * False until all of a new cluster's first members have started: it has no version then, or 3.0, and they may run any.
+ * Whether the members have agreed on a version. Until all initial members have started, the cluster version is unset or
+ * 3.0, and says nothing about the versions that they run.
  */
 export function isVersionDecided(clusterVersion: string | undefined): boolean {
   return isNewer(clusterVersion ?? "", "3.0.0");
@@ -47,7 +48,7 @@ export function hasV34Members(clusterVersion: string | undefined): boolean {
   return isVersionDecided(clusterVersion) && isNewer("3.5.0", clusterVersion ?? "");
 }
 
-/** `3.5` for 3.5.17. */
+/** Drops the patch number, so that `3.5.17` becomes `3.5`. */
 export function formatMinorVersion(text: string): string {
   return text.split(".", 2).join(".");
 }

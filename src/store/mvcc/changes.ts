@@ -6,7 +6,7 @@ import { findRecord, type PageRef } from "./page.ts";
 import type { MissingPages, View } from "./range.ts";
 import type { Change, ChangesFound, ChangesLimits } from "./store-contract.ts";
 
-/** Read ahead when a reader of the history needs an evicted page. */
+/** The number of bytes to read ahead when a reader of the history needs an evicted page. */
 const readAheadBytes = 512 * 1024;
 
 /** Fixed cost of reading a change, expressed in payload bytes. */
@@ -36,7 +36,7 @@ export function readChanges(view: View, from: number, limits: ChangesLimits): Ch
   let revisions = 0;
   let bytesRead = 0;
   let last = -1;
-  /** `bytesRead` and the number of changes before the last revision. */
+  /** These record the state at the start of the current revision, so that it can be dropped if it is too large. */
   let bytesBefore = 0;
   let changesBefore = 0;
   const { revisionBytesMax = Number.POSITIVE_INFINITY } = limits;
@@ -73,7 +73,10 @@ export function readChanges(view: View, from: number, limits: ChangesLimits): Ch
   return { kind: "found", changes, next: view.currentRevision + 1 };
 }
 
-/** The complete revisions before the missing page, if any; a revision that may continue on that page is omitted. */
+/**
+ * Ends a read that has reached a page that is not in memory. Returns the revisions that are known to be complete, or
+ * the pages to load if there are none. The last revision read is omitted, as it may continue on that page.
+ */
 function stopAtMissing(history: History, missing: PageRef, changes: readonly Change[]): ChangesFound | MissingPages {
   const cut = changes.at(-1)?.main;
   if (cut !== undefined && changes[0]!.main !== cut) {
@@ -84,7 +87,7 @@ function stopAtMissing(history: History, missing: PageRef, changes: readonly Cha
   return { kind: "missing", pages: pagesFrom(history, first, { readAheadFrom: missing, bytes: readAheadBytes }) };
 }
 
-/** The pages from `first` on, up to the one that reaches `bytes` bytes counted from `readAheadFrom`. */
+/** Lists the pages from `first` to `readAheadFrom`, and continues until it has read ahead by at least `bytes`. */
 export function pagesFrom(
   history: History,
   first: PageRef,

@@ -8,7 +8,7 @@ import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists
 import { encodeEtcdRevision } from "./revision.ts";
 import type { Key } from "./store-contract.ts";
 
-/** One key may have millions of superseded records, whatever the batch size. */
+/** The clock is also checked between records, because a single key may have millions of superseded records. */
 const recordsPerClockCheck = 1_000;
 
 interface CompactionTarget {
@@ -92,9 +92,9 @@ function listOlder(older: readonly number[], length: number, dead: number[]): vo
 }
 
 /**
- * Makes `revision`, which is above all others, the newest and the compact revision of a closed store: the next
- * `openStore` starts there, as if everything up to it had been compacted and only the removal were left to do. Writes
- * what upstream etcd writes, so that both have the same hash; see `isBlank`.
+ * Makes `revision`, which must exceed all others, the current and the compact revision of a closed store. The next
+ * `openStore` treats it as a compaction that is scheduled but unfinished. This writes the same empty record as upstream
+ * etcd, so that both compute the same hash (see `isBlank`).
  */
 export function bumpRevision(backend: Pick<Backend, "put" | "history">, revision: number): void {
   const place = { main: revision, sub: 0 };
@@ -110,8 +110,8 @@ export interface CompactionJob {
   /** The previous compact revision. */
   readonly previous: number;
   /**
-   * The previous compaction had finished when this one was requested. So this one sees every record since, and its
-   * hash can be compared with other members'.
+   * Whether the previous compaction had finished when this one was requested. Only then is a hash computed, because the
+   * job sees every record since that compaction and so gets a hash that other members can compare.
    */
   readonly isWhole: boolean;
 }
@@ -125,7 +125,7 @@ export class CompactionQueue {
   readonly #jobs: CompactionJob[] = [];
   #compactRevision: number;
 
-  /** After a restart in the middle of a compaction, its revision is above the finished one. */
+  /** If `compactRevision` is above `finishedRevision`, a restart interrupted a compaction, and it is queued again. */
   constructor(compactRevision: number, finishedRevision: number) {
     this.#compactRevision = compactRevision;
     if (compactRevision > finishedRevision) {
@@ -133,7 +133,7 @@ export class CompactionQueue {
     }
   }
 
-  /** -1 when never compacted. */
+  /** The revision of the latest requested compaction, or -1 if the store was never compacted. */
   get compactRevision(): number {
     return this.#compactRevision;
   }

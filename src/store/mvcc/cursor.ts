@@ -19,7 +19,7 @@ export class StoreCursor implements Cursor {
   readonly #query: RangeQuery;
   #nextKey: string | undefined;
 
-  /** @param query its revision must be resolved: not 0 */
+  /** @param query must have an explicit revision, not 0 for the current one */
   constructor(query: RangeQuery, parts: CursorParts) {
     this.revision = query.revision;
     this.#query = query;

@@ -25,7 +25,7 @@ const olderAt = 9;
 /** Every record begins in the first 16 KiB of its block. */
 const offsetBits = 32 - blockBits;
 
-/** 320 KiB a chunk: large enough that malloc maps it separately, so that only the pages in use take memory. */
+/** A chunk is 320 KiB, which is large enough for malloc to map it separately, so untouched pages take no memory. */
 const chunkShift = 13;
 const chunkRows = 1 << chunkShift;
 const chunkBytes = chunkRows * rowDoubles * 8;
@@ -74,7 +74,7 @@ export class EntryTable {
     this.#write(id, written, made);
   }
 
-  /** Like `supersede`, with the record of another row, which is removed. */
+  /** Like `supersede`, but takes the new record from the row `newer`, and then frees that row. */
   absorb(id: EntryId, newer: EntryId): void {
     this.#makeOlder(id, this.mod(newer), this.sub(newer));
     const from = (newer & rowMask) * rowWords;

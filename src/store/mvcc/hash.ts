@@ -44,13 +44,13 @@ interface HashedRange {
   /** Records at or below it are hashed only if a reader at `revision` sees them. */
   readonly compactRevision: number;
   /**
-   * Whether a tombstone exactly at `revision` counts as kept. Compaction keeps it, a plain HashKV does not; it matters
-   * only if nothing else is kept, as etcd then skips nothing.
+   * Whether a tombstone exactly at `revision` counts as a kept record. It does for a compaction, but not for HashKV.
+   * This matters only if no other record is kept, because etcd skips no records in that case.
    */
   readonly keepsTombstone: boolean;
 }
 
-/** HashKV. Compaction must not remove anything while it runs. The records do not pass through the cache. */
+/** Computes the HashKV hash, bypassing the page cache. Compaction must not remove records while this runs. */
 export async function hashRecords({ index, history, slicer }: HashTarget, range: HashedRange): Promise<number> {
   let view = history.view();
   try {
@@ -82,7 +82,8 @@ function hashChunk(
     const main = recordMain(records, offset);
     if (main > range.revision) break;
     const isTombstone = recordIsTombstone(records, offset);
-    // Older members removed this tombstone during the compaction and newer ones keep it, so neither hashes it.
+    // Older etcd versions remove this tombstone in the compaction and newer ones keep it. It is not hashed, so that all
+    // versions agree.
     if (isTombstone && main === range.compactRevision) continue;
     crc = hashRecord(crc, { main, sub: recordSub(records, offset), isTombstone, scratch });
     crc = crc32c(crc, records, recordPayloadStart(offset), end);
@@ -112,7 +113,7 @@ async function skipSuperseded(
   for (let from: Key | undefined = ""; from !== undefined; ) {
     const run = index.numbersFrom(from);
     for (const number of run.numbers) {
-      // All records of a settled entry are kept: it matters only until some kept record has been found.
+      // An entry that is not stale has no records to skip. It is only examined to learn whether any record is kept.
       if (kept > 0 && !isStale(number)) continue;
       kept += markSkipped(index.table, entryOf(number), { range, skipped });
     }
@@ -148,10 +149,10 @@ function markSkipped(
   return keepsTombstone && seenMain === revision ? 1 : 0;
 }
 
-/** These differ between members and are omitted of Maintenance.Hash. `lineage` has the time of a restore. */
+/** Maintenance.Hash omits these keys because they differ between members. `lineage` holds the time of a restore. */
 const memberLocalKeys: ReadonlySet<string> = new Set(["consistent_index", "term", "lineage"]);
 
-/** Maintenance.Hash: every bucket's name and key-values, in order. */
+/** Computes the hash for Maintenance.Hash, which covers every bucket's name and key-values in order. */
 export async function hashBuckets(snapshot: BackendSnapshot, slicer: Slicer): Promise<number> {
   let crc = 0;
   for (const bucket of buckets) {
@@ -167,7 +168,7 @@ export async function hashBuckets(snapshot: BackendSnapshot, slicer: Slicer): Pr
   return crc;
 }
 
-// HashKV of a store in etcd's bbolt format: the rule above over the key-values of bucket `key`, without an index.
+// The rest of this file computes the same HashKV from the `key` bucket of a bbolt file, without opening a store.
 
 interface Pair {
   readonly key: Buffer;
@@ -203,7 +204,8 @@ export async function hashRevisionEntries(source: HashSource, revision: number):
       const record = parseRevisionKey(key);
       if (record.main > hashRevision) break;
       if (record.main <= compactRevision) {
-        // Older members removed this tombstone during the compaction and newer ones keep it, so neither hashes it.
+        // Older etcd versions remove this tombstone in the compaction and newer ones keep it. It is not hashed, so that
+        // all versions agree.
         if (record.isTombstone && record.main === compactRevision) continue;
         if (seen.alive > 0 && !isKept(seen, decodeKey(key, value, record), record)) continue;
       }
@@ -224,7 +226,10 @@ function readCompactRevision({ meta }: HashSource): number {
   return Math.max(...revisions);
 }
 
-/** Indexes the records up to a revision. A `Map` holds at most 2^24 keys, and slows V8's collector long before that. */
+/**
+ * Indexes the records up to a revision. It uses a `KeyIndex` because a `Map` holds at most 2^24 keys, and slows down
+ * V8's garbage collector long before that.
+ */
 async function indexRecords({ pairs }: HashSource, revision: number): Promise<{ lastMain: number; seen: KeyIndex }> {
   const seen = new KeyIndex();
   let last: Revision = { main: 0, sub: -1 };

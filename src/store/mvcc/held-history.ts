@@ -1,5 +1,6 @@
-// Reads for a client that takes them at its own pace. Each step ends before the first page that is not in memory, and
-// asks for pages only if it has found nothing before them. So a reader pins the pages of one load at a time.
+// These reads serve a client that consumes the results at its own pace. Each step ends before the first page that is
+// not in memory, and requests pages only if it has no results yet. A reader therefore pins only the pages of one load
+// at a time.
 import { type Revision, recordEnd, recordMain, recordSub } from "../backend/index.ts";
 import { changeAt, pagesFrom } from "./changes.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
@@ -25,7 +26,7 @@ import type {
 } from "./store-contract.ts";
 import { heldStepBytes, heldStepRecords } from "./store-contract.ts";
 
-/** Index entries that a step examines: skipping a deleted key is cheaper than reading a key-value. */
+/** A step may examine more index entries than it returns records, because skipping a deleted key is cheap. */
 const stepEntriesMax = 4 * heldStepRecords;
 const noBytes = Buffer.alloc(0);
 

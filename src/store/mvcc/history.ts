@@ -21,7 +21,7 @@ interface Tail {
   readonly page: Page;
   /** The revision of its first record. */
   readonly first: Revision;
-  /** It cannot be read back until it is complete. */
+  /** Pins the page in the cache, because it cannot be read back from the backend until it is complete. */
   readonly lease: PageLease;
   storedBytes: number;
 }
@@ -31,11 +31,14 @@ export interface Written extends Appended {
   readonly bytes: Buffer;
 }
 
-/** All records in revision order: a page for each block of the backend's segments, of which the last one grows. */
+/**
+ * The history holds all records in revision order. Each block of the backend's segments is one page, which is loaded
+ * into the cache on demand. New records are appended to the last page, the tail, which is always in memory.
+ */
 export class History implements PageSource {
   readonly cache: PageCache;
   readonly #log: HistoryLog;
-  /** The segments of the history, and that of the tail, by their numbers. */
+  /** Maps segment numbers to segments. It includes the tail's segment, even if nothing is stored there yet. */
   readonly #segments = new Map<number, Segment>();
   #tail: Tail | undefined;
   #bytes = 0;
@@ -79,7 +82,7 @@ export class History implements PageSource {
     page.byteLength = end;
   }
 
-  /** The tail page, with room for a record of this payload length. */
+  /** Returns a tail page with room for a payload of this length, starting a new page if necessary. */
   #reserve(first: Revision, payloadLength: number): Tail {
     const needed = recordHeaderBytes + payloadLength;
     const tail = this.#tail;
@@ -89,7 +92,7 @@ export class History implements PageSource {
     this.#segments.set(segment.number, segment);
     const ref = pageRef(segment.number, segment.directory.blocks);
     const lease = this.cache.pin([ref]);
-    // A second record of this size would not fit, so the rest of a whole block would mostly stay unused.
+    // A record larger than half a block gets a page of its exact size, as the rest would mostly stay unused.
     const bytes = Buffer.allocUnsafeSlow(needed > blockBytesMax / 2 ? needed : blockBytesMax);
     this.#tail = { ref, page: this.cache.admit(ref, { bytes, byteLength: 0 }), first, lease, storedBytes: 0 };
     return this.#tail;
@@ -143,7 +146,7 @@ export class History implements PageSource {
     return segment === undefined ? tail?.ref : pageRef(segment.number, segment.directory.findBlock(main, sub));
   }
 
-  /** undefined after the last page. */
+  /** Returns the next page, or undefined if this is the last one. */
   pageAfter(page: PageRef): PageRef | undefined {
     if (page === this.#tail?.ref) return undefined;
     const segment = this.#segmentOf(page);
@@ -187,7 +190,7 @@ export class History implements PageSource {
     return segment;
   }
 
-  /** Garbage collection has replaced adjacent segments. The index may still refer to their pages. */
+  /** Called after garbage collection has replaced adjacent segments. The index may still refer to the old pages. */
   replace(segments: readonly Segment[], successor: Segment | undefined): void {
     for (const { number, directory } of segments) {
       this.#segments.delete(number);

@@ -15,12 +15,10 @@ const headBytes = 7;
 const moreMark = headBytes + 1;
 /** Groups below this size use insertion sort. */
 const insertionSortKeysMax = 40;
-/** Keys processed between two checks of the clock: a millisecond at most. */
+/** The number of keys processed between two checks of the clock. They take at most a millisecond. */
 const keysPerClockCheck = 1 << 12;
 
-/**
- * Large enough that merging a batch into the index costs little per key, small enough to sort within the CPU caches.
- */
+/** A batch is large enough to be merged into the index cheaply, and small enough to be sorted in the CPU caches. */
 const batchKeysMax = 1 << 17;
 const batchBytesMax = 16 << 20;
 const keysMin = 1 << 10;
@@ -40,7 +38,7 @@ export interface BatchedKey {
 interface Group {
   readonly first: number;
   readonly end: number;
-  /** Minimum number of bytes that its keys share. */
+  /** All keys of the group share a prefix of at least this many bytes. */
   readonly depth: number;
 }
 
@@ -52,16 +50,16 @@ interface ByteOfItem {
 /** Collects keys, each with a number, to iterate over them in order. */
 export class KeyBatch {
   /**
-   * The bytes of all keys, one after the other; and four words for each key: its start, its number, and its revision,
-   * the low half first. After the last key follows its end.
+   * `#text` holds the concatenated keys. `#keys` has four words per key: its offset in `#text`, its number, and the low
+   * and high halves of its revision. One more word holds the offset at which the last key ends.
    */
   #text: Buffer = Buffer.allocUnsafeSlow(bytesMin);
   #keys = new Uint32Array(keyWords * keysMin);
   #length = 0;
-  /** An item for each key, partly sorted, and the target of the next sorting step. */
+  /** `#items` has one sort item per key. Each radix sort pass writes to `#nextItems`, and then the two are swapped. */
   #items = new Int32Array(0);
   #nextItems = new Int32Array(0);
-  /** Bits that differ among the low words and among the high words read last. */
+  /** Masks of the bits in which the low and the high words of a group differ. The sort skips the other bytes. */
   #differing: readonly [number, number] = [0, 0];
   readonly #counts = new Uint32Array(256);
 
@@ -174,7 +172,7 @@ export class KeyBatch {
         }
         for (let byte = 4; byte < left; byte++) low |= text[from + byte]! << (56 - 8 * byte);
       }
-      // As signed numbers, which V8 need not box, they must still compare like the bytes.
+      // Inverting the top bit preserves the byte order in signed integers, which V8 does not need to box.
       items[item] = high ^ 0x8000_0000;
       items[item + 1] = low ^ 0x8000_0000;
       differingHigh |= items[item]! ^ items[first * itemWords]!;

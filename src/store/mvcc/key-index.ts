@@ -7,11 +7,11 @@ import { payloadKeyEnd, payloadKeyStart, type RecordHead } from "./key-value.ts"
 import type { NodeId } from "./node-memory.ts";
 import type { Key, KeyState, Payload, RangeEnd } from "./store-contract.ts";
 
-// A tree of all keys in byte order, each with a number for its row in the entry table, where the metadata is. That
-// number is `EntryId * 4`; its lowest bits hold the flags that scans test for every key, so that scans need not
-// touch the rows.
+// The index consists of a tree of all keys in byte order and an entry table with their metadata. The tree maps each key
+// to a number, which is `EntryId * 4` plus the flags `aliveMark` and `staleMark`. Scans test these flags for every key,
+// so keeping them in the tree saves reading the table.
 
-/** Leaves examined in one step of a sweep: a tenth of a millisecond if there is nothing to do in them. */
+/** One step of a sweep skips at most this many leaves without stale keys, which takes about 0.1 ms. */
 const sweptLeavesMax = 1000;
 
 /** The state of an entry after a compaction. */
@@ -26,19 +26,19 @@ export class KeyIndex {
   readonly table = new EntryTable();
   readonly tree: KeyTree;
   #size = 0;
-  /** The key that the tree last looked up: a put looks its key up and then records it. */
+  /** The key at which the tree is positioned. It saves a second lookup when a put finds a key and then records it. */
   #located: Key | undefined;
 
   constructor(tree: KeyTree = new KeyTree()) {
     this.tree = tree;
   }
 
-  /** Entries, deleted ones included. */
+  /** The number of entries, including deleted keys that have not been compacted yet. */
   get size(): number {
     return this.#size;
   }
 
-  /** Live keys. */
+  /** The number of live keys. */
   get alive(): number {
     return this.tree.alive;
   }
@@ -83,7 +83,7 @@ export class KeyIndex {
     into.add(record.bytes, { start, end, number, main });
   }
 
-  /** Like `record` for the whole batch. In key order most of the path to a key is the path to the one before. */
+  /** Like `record` for a whole batch. The keys are sorted first, so that most lookups stay in the current leaf. */
   async recordAll(batch: KeyBatch, slicer: Slicer): Promise<void> {
     this.tree.find("");
     this.#located = undefined;
@@ -120,8 +120,8 @@ export class KeyIndex {
   }
 
   /**
-   * Scans a few leaves, starting at `from`, and examines the entries that compaction may shrink or remove. Returns
-   * where to continue; undefined: at the end.
+   * Finds the next leaf with stale entries, starting at `from`, and lets `examine` compact them. Returns the key at
+   * which to continue, or undefined at the end of the index.
    */
   sweep(from: Key, examine: (id: EntryId) => SweepResult): Key | undefined {
     const { tree } = this;
@@ -163,7 +163,7 @@ export class KeyIndex {
     return new KeyWalk(this.tree, { key, end, aliveAt });
   }
 
-  /** Up to `keysMax` keys of the range that are alive now, in order; and where to continue. */
+  /** Returns up to `keysMax` live keys of the range in order, and the key at which to continue. */
   liveKeys(key: Key, end: RangeEnd, keysMax: number): { keys: Key[]; next: Key | undefined } {
     const living: Key[] = [];
     for (const walk = this.walk(key, end, Infinity); !walk.isAtEnd; walk.step()) {
@@ -180,7 +180,7 @@ export class KeyIndex {
     return countAlive(this.tree, { from: key, to: rangeUpperBound(key, end) }, counted);
   }
 
-  /** The numbers of some entries from the key on, in order; and where to continue. */
+  /** Returns the tree's numbers from the key to the end of its leaf, and the first key of the next leaf. */
   numbersFrom(key: Key): { readonly numbers: readonly number[]; readonly next: Key | undefined } {
     const { tree } = this;
     this.#located = undefined;
@@ -210,7 +210,7 @@ function numberOf(id: EntryId, marks: number): number {
   return id * 4 + marks;
 }
 
-/** First key after a range; undefined if it has no end. Not below `key`, so that an empty range is empty. */
+/** Returns the exclusive end of a range, or undefined if it is unbounded. An inverted range becomes empty. */
 function rangeUpperBound(key: Key, end: RangeEnd): Key | undefined {
   if (end === "\0") return undefined;
   // The smallest key greater than `key` is key + "\0".
@@ -249,7 +249,7 @@ export class KeyWalk {
     return this.#leaf < 0;
   }
 
-  /** Not allowed at the end, like `key`. */
+  /** Neither `number` nor `key` may be read once `isAtEnd` is true. */
   get number(): number {
     return this.#tree.number(this.#leaf, this.#slot);
   }
@@ -281,13 +281,13 @@ export class KeyWalk {
 
 /** Which keys are counted. */
 interface Counted {
-  /** For keys without newer records the flags show whether they are alive. */
+  /** The revision to count at. A node without newer records is counted from its totals and flags alone. */
   readonly revision: number;
-  /** Called for the other keys, with their number. */
+  /** Reports whether a key was alive at `revision`. It is called for the keys of leaves that have newer records. */
   readonly isAlive: (number: number) => boolean;
 }
 
-/** A node and the range of its keys to count; undefined: up to the end of the node. */
+/** A node and the range of its keys to count. An undefined bound means the start or the end of the node. */
 interface Part {
   readonly node: NodeId;
   readonly level: number;
@@ -295,7 +295,7 @@ interface Part {
   readonly high: TreePath | undefined;
 }
 
-/** Counts the live keys from `from` on and below `to`; undefined: all from `from` on. */
+/** Counts the live keys in [from, to). If `to` is undefined, the range has no upper bound. */
 export function countAlive(
   tree: KeyTree,
   { from, to }: { readonly from: string; readonly to: string | undefined },

@@ -50,7 +50,7 @@ export class KeyNodes {
   readonly memory: NodeMemory;
   readonly #nodeWords: number;
   readonly #nodeBytes: number;
-  /** Longer keys are long keys. */
+  /** A key that exceeds this length is stored in `#long` instead of in the node. */
   readonly #shortBytesMax: number;
   readonly #long = new IdTable<Buffer>();
   /** Holds a copy of a node while it is rewritten. */
@@ -150,7 +150,7 @@ export class KeyNodes {
     const whole = prefix >>> 2;
     const wanted = key.words;
     let word = 0;
-    // After a shorter key there may be bytes of an earlier one: the minimum at the end of this function excludes them.
+    // This may compare leftover bytes beyond the end of the key, so the result is capped at the key's length below.
     while (word < whole && words[start + word] === wanted[word]) word++;
     const bytes = memory.bytes[chunk]!;
     let at = word * 4;
@@ -168,8 +168,8 @@ export class KeyNodes {
   }
 
   /**
-   * Positive if the key is greater than the entry's, whose head and prefix it shares.
-   * @param entry its first word in the chunk
+   * Compares the key with an entry that has the same prefix and head. The result is positive if the key is greater.
+   * @param entry the index of the entry's first word in the chunk
    */
   #compareText(id: NodeId, entry: number, key: SearchKey): number {
     const { memory } = this;
@@ -194,7 +194,10 @@ export class KeyNodes {
     return key.length - length;
   }
 
-  /** False if there is no room. @param slot where `search` places the key */
+  /**
+   * Inserts an entry, or returns false if the node has no room for it.
+   * @param slot where `search` places the key
+   */
   insert(id: NodeId, slot: number, { key, payload }: NewEntry): boolean {
     const { memory } = this;
     const before = memory.word(id, prefixAt);
@@ -314,7 +317,7 @@ export class KeyNodes {
     return bytes.readInt32LE(memory.start(id) * 4 + (place >>> 16));
   }
 
-  /** The key of an entry. */
+  /** Copies the full key of an entry to `into`. */
   read(id: NodeId, slot: number, into: SearchKey): void {
     this.#readPrefix(id, into);
     this.#readSuffix(id, slot, { key: into, prefix: into.length });
@@ -327,7 +330,7 @@ export class KeyNodes {
     into.setBytes(memory.bytes[id >>> memory.chunkShift]!, start, start + prefix);
   }
 
-  /** Completes the key after the prefix, which is already there. Returns the number of a long key. */
+  /** Appends the entry's suffix to `key`, which already holds the prefix. For a long key, returns its ID in `#long`. */
   #readSuffix(
     id: NodeId,
     slot: number,
@@ -368,7 +371,7 @@ const padding = 4;
 /** A key as bytes, so that comparisons do not depend on how V8 stores the string. */
 export class SearchKey {
   bytes: Buffer = Buffer.alloc(256);
-  /** The same memory, for tests of equality. */
+  /** A view of `bytes` that lets comparisons test four bytes at a time. */
   words = new Int32Array(this.bytes.buffer);
   length = 0;
 
@@ -387,7 +390,7 @@ export class SearchKey {
     else for (let at = 0; at < length; at++) bytes[at] = from[start + at]!;
   }
 
-  /** Keeps the bytes up to the shorter of both lengths. */
+  /** Sets the key's length, preserving its existing bytes up to that length. */
   resize(length: number): void {
     if (length + padding > this.bytes.length) {
       const grown = Buffer.alloc((2 * length + padding + 7) & ~7);
@@ -403,7 +406,7 @@ export class SearchKey {
   head(at: number): number {
     const { bytes } = this;
     const head = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
-    // Signed, since V8 boxes many of the larger unsigned numbers.
+    // The result is a signed integer, because V8 boxes many of the larger unsigned ones.
     return head ^ 0x8000_0000;
   }
 
@@ -430,7 +433,6 @@ export function sharedBytes(a: SearchKey, b: SearchKey): number {
   return at;
 }
 
-/** Whether `a` is below `b`. */
 export function isBelow(a: SearchKey, b: SearchKey): boolean {
   const most = Math.min(a.length, b.length);
   const whole = most >>> 2;

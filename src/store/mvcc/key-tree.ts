@@ -22,11 +22,9 @@ const previousAt = 5;
 export const aliveMark = 1;
 export const staleMark = 2;
 
-/** About a hundred keys per leaf: inserting one is cheap, and the levels above stay small. */
+/** A leaf of this size holds about a hundred keys, so inserts are cheap and the inner levels stay small. */
 const nodeBytesDefault = 4096;
-/**
- * A node whose fill ratio is below the first value is merged with a sibling, if together they stay within the second.
- */
+/** A node that is filled to less than `sparseShare` is merged with a sibling if the result fits in `mergedShare`. */
 const sparseShare = 0.25;
 const mergedShare = 0.625;
 
@@ -41,12 +39,12 @@ export class KeyTree {
   #height = 0;
   /** The key looked up last. It can be added or removed without another lookup. */
   readonly #key = new SearchKey();
-  /** The path to it: at each level, from the leaves up, the node and the index of the child taken. */
+  /** The path to `#key`. For each level from the leaves up, these hold the node and the index of the child taken. */
   readonly #path: NodeId[] = [];
   readonly #children: number[] = [];
-  /** Its position in the leaf, as returned by `KeyNodes.search`. */
+  /** The position of `#key` in its leaf, as returned by `KeyNodes.search`. */
   #found = -1;
-  /** All keys of leaf `#endOf` are below `#end`; the last leaf has no end. */
+  /** For `findForward`, `#end` caches the exclusive upper bound of the leaf `#endOf`. The last leaf has no bound. */
   #endOf: NodeId = -1;
   readonly #end = new SearchKey();
   #isLast = false;
@@ -80,7 +78,6 @@ export class KeyTree {
     return this.#root;
   }
 
-  /** Levels above the leaves. */
   get height(): number {
     return this.#height;
   }
@@ -197,7 +194,7 @@ export class KeyTree {
     return this.#path[0]!;
   }
 
-  /** Its slot in the leaf. */
+  /** The slot of the key looked up last, or the slot where it would be inserted. */
   get slot(): number {
     return this.#found < 0 ? ~this.#found : this.#found;
   }
@@ -250,7 +247,7 @@ export class KeyTree {
     this.#rebalance();
   }
 
-  /** Renumbers all stale keys of the leaf; -1 removes a key. */
+  /** Replaces the number of each stale key in the current leaf. If the callback returns -1, the key is removed. */
   renumberStale(renumber: (number: number) => number): void {
     const leaf = this.#path[0]!;
     for (let slot = this.count(leaf) - 1; slot >= 0; slot--) {
@@ -265,13 +262,16 @@ export class KeyTree {
     this.#rebalance();
   }
 
-  /** Splits the node of this level or, if its parent is full, that one. The path must be looked up again afterwards. */
+  /**
+   * Splits the path's node at this level. If the parent has no room for the separator, splits the parent instead. The
+   * caller must look up the key again afterwards.
+   */
   #split(level: number): void {
     if (level === this.#height) this.#addRoot();
     const nodes = this.#nodes;
     const node = this.#path[level]!;
     const count = nodes.count(node);
-    // Keys often come in ascending order, at least after a common prefix: then a full node is left full.
+    // Keys are often inserted in ascending order. Splitting at the end then leaves full nodes, not half-empty ones.
     const isAscending = (level === 0 ? this.slot : this.#children[level]!) === count;
     const right = this.#newNode();
     const at = isAscending ? (level === 0 ? count : count - 1) : count >>> 1;
@@ -435,7 +435,7 @@ export class KeyTree {
     return (child < last && this.#merge(level, child)) || (child > 0 && this.#merge(level, child - 1));
   }
 
-  /** Merges a child of the level above with the next one. False if they are too large. */
+  /** Merges the node at index `child` of its parent with its right sibling. Returns false if they are too large. */
   #merge(level: number, child: number): boolean {
     const nodes = this.#nodes;
     const parent = this.#path[level + 1]!;

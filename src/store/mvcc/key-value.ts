@@ -100,10 +100,10 @@ export function writeKeyValue(into: Buffer, pair: KeyValueFields, at: number): n
   return at;
 }
 
-/** End of the last varint read by `readVarint`: saves an object per call. */
+/** `readVarint` stores the offset after the varint here, so that it need not allocate an object for two results. */
 let varintEnd = 0;
 
-/** NaN when the varint runs past `end` or is longer than ten bytes. Sets `varintEnd`. */
+/** Reads a varint and sets `varintEnd`. Returns NaN if the varint runs past `end` or exceeds ten bytes. */
 function readVarint(bytes: Buffer, at: number, end: number): number {
   let value = 0;
   let scale = 1;
@@ -135,7 +135,7 @@ export function payloadKey(payload: Payload): Key {
   return payload.bytes.toString("latin1", start, payloadKeyEnd(payload, start));
 }
 
-/** Where that key starts. */
+/** Returns the offset at which the key of a valid payload starts. */
 export function payloadKeyStart({ bytes, start, end }: Payload): number {
   if (start === end) return start;
   if (bytes[start + 1]! < 0x80) return start + 2;
@@ -143,7 +143,10 @@ export function payloadKeyStart({ bytes, start, end }: Payload): number {
   return varintEnd;
 }
 
-/** Where it ends. @param keyStart the result of `payloadKeyStart` */
+/**
+ * Returns the offset at which the key of a valid payload ends.
+ * @param keyStart the result of `payloadKeyStart`
+ */
 export function payloadKeyEnd({ bytes, start, end }: Payload, keyStart: number): number {
   return start === end ? start : keyStart + readVarint(bytes, start + 1, bytes.length);
 }
@@ -164,7 +167,7 @@ export function isBlank({ start, end }: Payload, main: number, compactRevision: 
 
 /** The fields that the index needs. One object can be reused for many records. */
 export interface RecordHead {
-  /** Where its key is. */
+  /** The key occupies [keyStart, keyEnd) of the payload's buffer. */
   keyStart: number;
   keyEnd: number;
   /** Create revision and version of a put. Both are 0 for a tombstone. */
@@ -175,8 +178,8 @@ export interface RecordHead {
 }
 
 /**
- * Reads a put's head and checks the whole payload: tags in order, lengths that fit, numbers that are safe. Returns its
- * revision; NaN if the bytes are not a KeyValue as this store writes it.
+ * Reads a put's metadata into `into` and validates the tag order, lengths and numbers of the whole payload. Returns the
+ * mod revision, or NaN if the bytes are not a KeyValue as this store writes it.
  */
 export function readPut(payload: Payload, into: RecordHead): number {
   const { bytes, end } = payload;

@@ -42,7 +42,7 @@ export async function load({ backend, clock, index, onLeasedKey }: LoadTarget): 
     if (collector.batch.isFull) await index.recordAll(collector.batch, slicer);
   }
   await index.recordAll(collector.batch, slicer);
-  // Only now is it known which record of a key is the newest.
+  // Leases need a second pass, because only the complete index shows which record of a key is the newest.
   const visit = (head: StoredHead): void => {
     if (head.isTombstone || Number.isNaN(readPut(head, head)) || !head.isLeased) return;
     if (findIfNewest(index, head) === undefined) return;

@@ -66,6 +66,12 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   });
 }
 
+/**
+ * The multi-version key-value store. Every write appends records to the history, and an in-memory index maps each key
+ * to its revisions. Only one write transaction is open at a time, and other readers see its revision only after it
+ * ends. Reads are synchronous, so a read that needs a page from disk returns `Missing`, and the caller loads the page
+ * and tries again.
+ */
 class MvccStore implements Store {
   readonly #parts: StoreParts;
   readonly #readers: Readers;
@@ -79,12 +85,12 @@ class MvccStore implements Store {
   /** Resolves when the write in progress ends. */
   #written: PromiseWithResolvers<void> | undefined;
   readonly #compactionRuns = new SerialQueue();
-  /** Slicer of the last compaction started. */
+  /** The slicer of the latest compaction is kept so that `close` can skip its pauses. */
   #compacting: Slicer | undefined;
   #hashes: KeyValueHash[] = [];
   #isClosed = false;
   readonly #stopObserving: () => void;
-  /** 1 if the index has the empty key of `isBlank`, which no request can create or delete. */
+  /** This is 1 if the index contains the empty key (see `isBlank`), which `keyCount` must exclude, and otherwise 0. */
   readonly #blankKeys: number;
 
   constructor(parts: StoreParts, loaded: Loaded) {
@@ -99,7 +105,7 @@ class MvccStore implements Store {
       compactRevision: () => this.compactRevision,
       finish: (result) => this.#finishWrite(result),
     };
-    // Never removed: the commit after `close` must still include earlier writes.
+    // This hook is never removed, because a commit after `close` must still include the earlier writes.
     parts.backend.onBeforeCommit(() => parts.history.store());
     this.#stopObserving = parts.backend.history.observe({
       flush: () => parts.history.seal(),
@@ -351,7 +357,7 @@ class MvccStore implements Store {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#readers.stop();
-    // Others may append to the backend's history from now on.
+    // The tail is sealed because other code may append to the backend's history once the store is closed.
     this.#parts.history.seal();
     this.#stopObserving();
     this.#compacting?.skipSleeps();

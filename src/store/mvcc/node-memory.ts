@@ -1,14 +1,14 @@
 import { assert } from "../../platform/base/index.ts";
 
-/** Large enough that malloc maps it separately, so that only the pages in use take memory. */
+/** A chunk is large enough for malloc to map it separately, so untouched pages take no memory. */
 const chunkBytes = 1 << 20;
 
-/** A node's number. Those of released nodes are reused. */
+/** Identifies a node. The IDs of released nodes are reused. */
 export type NodeId = number;
 
 /**
- * Blocks of one size, by number, outside the JavaScript heap: the garbage collector sees one buffer for hundreds of
- * them, and a new one needs no allocation.
+ * Allocates fixed-size nodes outside the JavaScript heap. Hundreds of nodes share one buffer, so the garbage collector
+ * has few objects to track, and a new node rarely needs an allocation.
  */
 export class NodeMemory {
   readonly nodeWords: number;
@@ -36,7 +36,7 @@ export class NodeMemory {
     return this.#nodes - this.#free.length;
   }
 
-  /** The node keeps its old content. */
+  /** Allocates a node without clearing it, so a reused node still has its old content. */
   allocate(): NodeId {
     const id = this.#free.pop() ?? this.#nodes++;
     if (id >>> this.chunkShift === this.words.length) this.#addChunk(new ArrayBuffer(chunkBytes));

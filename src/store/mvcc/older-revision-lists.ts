@@ -4,7 +4,7 @@ import { IdTable } from "./id-table.ts";
 // numbers outside the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted
 // keys. Its handle is an odd number.
 
-/** 128 KiB a chunk. */
+/** Each chunk takes 128 KiB. */
 const chunkShift = 13;
 const chunkLists = 1 << chunkShift;
 

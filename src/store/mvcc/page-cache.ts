@@ -1,19 +1,19 @@
 import type { Page, PageLease, PageRef } from "./page.ts";
 
-/** Evicted pages read concurrently. */
+/** The maximum number of pages that one call of `load` reads concurrently. */
 const loadsMax = 8;
 
 interface CachedPage extends Page {
   readonly ref: PageRef;
-  /** Its place among the resident pages. */
+  /** The page's index in `#resident`. */
   readonly slot: number;
-  /** Used since the eviction hand last passed. */
+  /** The CLOCK reference bit, which is set if the page was used since the hand last passed it. */
   wasUsed: boolean;
 }
 
 /** Where evicted pages come from. */
 export interface PageSource {
-  /** Whether the page is part of the history, which ends when garbage collection moves its records. */
+  /** Whether the page still exists. It stops existing when garbage collection replaces its segment. */
   has(page: PageRef): boolean;
   read(page: PageRef): Promise<Buffer>;
 }
@@ -26,7 +26,7 @@ export class PageCache {
   readonly #source: PageSource;
   #bytesMax: number;
   readonly #pages = new Map<PageRef, CachedPage>();
-  /** The same pages, each at its `slot`. The hand goes round them. */
+  /** The ring that the CLOCK hand sweeps. It holds each page of `#pages` at its `slot`. */
   readonly #resident: (CachedPage | undefined)[] = [];
   readonly #freeSlots: number[] = [];
   #hand = 0;
@@ -42,7 +42,7 @@ export class PageCache {
     this.#bytesMax = bytesMax;
   }
 
-  /** Of all pages that it has ever had. */
+  /** The size of the largest page that has ever been in the cache. */
   get largestPageBytes(): number {
     return this.#largestPageBytes;
   }
@@ -62,7 +62,7 @@ export class PageCache {
     this.#evict();
   }
 
-  /** undefined if it is not in memory. */
+  /** Returns the page and marks it as used, or returns undefined if it is not in memory. */
   get(ref: PageRef): Page | undefined {
     const page = this.#pages.get(ref);
     if (page !== undefined) page.wasUsed = true;
@@ -92,7 +92,7 @@ export class PageCache {
     this.#bytes -= page.bytes.length;
   }
 
-  /** At most two sweeps: the first clears the reference bits. */
+  /** Evicts unpinned pages to meet the budget. Two sweeps are enough, as the first clears all reference bits. */
   #evict(): void {
     const resident = this.#resident;
     for (let steps = 2 * resident.length; steps > 0 && this.#bytes > this.#bytesMax; steps--) {
@@ -125,8 +125,8 @@ export class PageCache {
   }
 
   /**
-   * Loads pages and pins them. A page that garbage collection has replaced is left out: a new search finds its
-   * successor.
+   * Loads pages and pins them. A page that garbage collection has replaced is skipped. The caller finds the new page
+   * when it repeats its read.
    * @throws {BackendError}
    */
   async load(refs: readonly PageRef[]): Promise<PageLease> {

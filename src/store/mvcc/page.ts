@@ -1,13 +1,13 @@
 import { type Revision, recordEnd, recordMain, recordSub } from "../backend/index.ts";
 
 /**
- * Names a block of the history: its segment's number, followed by `blockBits` of its position there. It is a number, so
- * that V8's heap does not grow with the database. Segment numbers are not reused, so it never names other records.
- * Callers outside the store only pass it to `Store.load`.
+ * Identifies a block of the history. The low `blockBits` bits are the block's index, and the rest is its segment's
+ * number. A number is used instead of an object so that V8's heap does not grow with the database. Segment numbers are
+ * not reused, so a stale reference never points to other records. It is opaque outside the store.
  */
 export type PageRef = number;
 
-/** A segment has fewer blocks than this, as it has fewer records. */
+/** This many bits are enough for a block's index, because a segment has fewer than 2^18 records. */
 export const blockBits = 18;
 const blocksMax = 2 ** blockBits;
 

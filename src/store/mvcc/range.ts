@@ -51,8 +51,8 @@ export class PayloadCollector {
 }
 
 /**
- * Payloads for a reader that collects many. Each refers to its whole page, and a page that is evicted and loaded again
- * is a new buffer. So if the cache is too small, payloads that fill less than half of their page are copied.
+ * Returns payloads that are cheap to keep. A payload keeps its whole page in memory, and a page that is evicted and
+ * loaded again is a second buffer. So if the cache is overflowing, payloads smaller than half their page are copied.
  */
 export function retainable(payloads: readonly Payload[], cache: PageCache): readonly Payload[] {
   if (payloads.length === 0 || !cache.isOverflowing) return payloads;
@@ -67,7 +67,6 @@ export function retainable(payloads: readonly Payload[], cache: PageCache): read
   });
 }
 
-/** Whether the key is alive at the revision. */
 function isAliveAt(table: EntryTable, id: EntryId, revision: number): boolean {
   if (table.mod(id) <= revision) return table.version(id) > 0;
   const older = table.older(id);
@@ -168,7 +167,7 @@ const stepMissingMax = 256;
 /** Limits of a step. */
 export interface StepBounds {
   readonly recordsMax: number;
-  /** The last key-value or page may exceed it. */
+  /** This is a soft limit, which the last key-value or page of a step may exceed. */
   readonly bytesMax: number;
   /** Maximum number of keys examined. */
   readonly entriesMax: number;

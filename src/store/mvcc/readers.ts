@@ -2,16 +2,16 @@ import type { Clock, Timer } from "../../platform/base/index.ts";
 
 /** A compaction does not wait for a client's reader that has read nothing for this long. */
 export const readerStallMs = 10_000;
-/** Nor does it wait longer than this for one that is slow. */
+/** A compaction waits at most this long for a client's reader, even if the reader is making progress. */
 export const readerWaitMsMax = 300_000;
 
 /** A read that spans several event loop ticks and still needs a revision. */
 export interface OpenReader {
-  /** The lowest revision that it needs intact. */
+  /** The lowest revision that the reader still needs. */
   revision: number;
-  /** Its pace depends on a client, so a compaction may close it. */
+  /** Whether a compaction may close the reader. This is set if a client controls how fast it reads. */
   readonly isRevocable: boolean;
-  /** It has read since a waiting compaction last looked. */
+  /** Whether the reader has made progress since a waiting compaction last checked. */
   wasUsed: boolean;
   isOpen: boolean;
   close(): void;
@@ -21,7 +21,7 @@ export interface OpenReader {
 export class Readers {
   readonly #clock: Pick<Clock, "after">;
   readonly #open = new Set<OpenReader>();
-  /** Compactions run one at a time. */
+  /** Wakes the waiting compaction. One callback is enough, because compactions run one at a time. */
   #wake: (() => void) | undefined;
   #isStopped = false;
 
@@ -66,7 +66,7 @@ export class Readers {
     timer?.cancel();
   }
 
-  /** The store is closed, and no compaction will remove anything. */
+  /** Ends the wait in `passed` when the store closes. This is safe because compaction then removes nothing more. */
   stop(): void {
     this.#isStopped = true;
     this.#wake?.();

@@ -37,7 +37,7 @@ export async function* revisionEntries(records: Records): AsyncGenerator<readonl
   for await (const chunk of freedAfterUse(records)) yield toEntries(chunk);
 }
 
-/** Key length and value length of each of those key-values in sequence; overwritten by the next batch. */
+/** Yields alternating key and value lengths for `revisionEntries`. Each array is overwritten by the next one. */
 export async function* revisionEntrySizes(records: Records): AsyncGenerator<Uint32Array> {
   let sizes = new Uint32Array(0);
   for await (const chunk of freedAfterUse(records)) {
@@ -115,7 +115,7 @@ export function createRevisionImporter(options: RevisionImporterOptions): Revisi
 
 class ChunkImporter implements RevisionImporter {
   readonly #append: (records: Buffer) => void;
-  /** Revisions up to this one may be missing. */
+  /** Gaps in the history are allowed up to this revision, because compaction removes records. */
   readonly #compactRevision: number;
   #slab = Buffer.alloc(0);
   #length = 0;

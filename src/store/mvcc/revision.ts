@@ -40,7 +40,7 @@ function writeUint64(into: Buffer, value: number, at: number): void {
   writeUint32(into, value, at + 4);
 }
 
-/** May exceed the safe integers; the caller checks. */
+/** The result may not be a safe integer, so the caller must check it. */
 function readUint64(from: Buffer, at: number): number {
   return readUint32(from, at) * 0x1_0000_0000 + readUint32(from, at + 4);
 }

@@ -28,14 +28,14 @@ export interface Payload {
 export interface RangeQuery {
   readonly key: Key;
   readonly end: RangeEnd;
-  /** 0 or less: the current revision. */
+  /** The revision to read at. Zero or less means the current revision. */
   readonly revision: number;
-  /** Maximum number of payloads to return; 0 or less: all. Does not affect `count`. */
+  /** The maximum number of payloads to return. Zero or less means no limit. It does not affect `count`. */
   readonly limit: number;
   readonly countOnly: boolean;
 }
 
-/** Nothing was done: these pages must be loaded first, see `Store.load`. */
+/** The result of a read that needs pages that are not in memory. Pass them to `Store.load` and repeat the read. */
 export interface Missing {
   readonly kind: "missing";
   readonly pages: readonly PageRef[];
@@ -51,7 +51,7 @@ export interface Found {
   readonly revision: number;
   /** Number of keys alive in the range at the requested revision, whatever the limit. */
   readonly count: number;
-  /** In key order, min(limit, count) of them; none with `countOnly`. */
+  /** The key-values in key order, up to the query's limit. The list is empty with `countOnly`. */
   readonly payloads: readonly Payload[];
 }
 
@@ -63,7 +63,7 @@ export interface Change {
   readonly sub: number;
   /** A put whose create_revision is its own revision (etcd's IsCreate): it has no previous key-value. */
   readonly isCreate: boolean;
-  /** For a delete a KeyValue with only the key: the event's kv adds mod_revision = `main`. */
+  /** For a delete, the KeyValue has only the key. The watch event adds `main` as its mod_revision. */
   readonly payload: Payload;
 }
 
@@ -75,15 +75,18 @@ export interface ChangesLimits {
    * always returned whole.
    */
   readonly bytesMax: number;
-  /** Stops before a revision that goes on after this many bytes, even if it is the first. @default no limit */
+  /**
+   * The read stops before a revision that has more changes after this many bytes, even if it is the first one.
+   * @default no limit
+   */
   readonly revisionBytesMax?: number;
 }
 
 export interface ChangesFound {
   readonly kind: "found";
-  /** In revision order; a revision is never split. */
+  /** The changes are in revision order, and a revision is never split between two results. */
   readonly changes: readonly Change[];
-  /** Where to continue: all changes of lower revisions have been returned. `current + 1` at the end. */
+  /** The first revision that has not been returned. At the end of the history, it is the current revision plus 1. */
   readonly next: number;
 }
 
@@ -100,17 +103,20 @@ export interface KeyState {
  * A read that returns `Missing` is repeated after `Store.load`; the transaction stays open meanwhile.
  */
 export interface WriteTxn {
-  /** The store's revision after the transaction: current + 1 once something is written. For inner response headers. */
+  /** The revision for inner response headers. It is the store's revision, plus 1 once something has been written. */
   readonly revision: number;
-  /** The point in the history that its reads see now. */
+  /** The point in the history that the transaction's reads currently see. */
   readonly moment: Moment;
   /** `value` is copied. Attaching and detaching leases is up to the lessor. */
   put(key: Key, value: Uint8Array, lease: bigint): void;
   /** Writes a tombstone for each live key of the range, in order, at most `keysMax`. @default all of them */
   deleteRange(key: Key, end: RangeEnd, keysMax?: number): Deleted;
-  /** Checks `query.revision` against the state before the txn. @throws {CompactedError | FutureRevisionError} */
+  /**
+   * Reads a range, including the transaction's own writes. `query.revision` must not exceed `revision`.
+   * @throws {CompactedError | FutureRevisionError}
+   */
   range(query: RangeQuery): Found | Missing;
-  /** The same in steps, without a count: at most `pairsMax` key-values, and a few megabytes. */
+  /** Reads one step of a range without counting it. A step has at most `pairsMax` key-values and a few megabytes. */
   rangeStep(query: RangeQuery, pairsMax: number): RangeStep | Missing;
   /** The live key's state, including this transaction's writes; undefined if there is none. */
   state(key: Key): KeyState | undefined;
@@ -126,11 +132,11 @@ export interface RangeStep {
 
 export interface Deleted {
   readonly keys: readonly Key[];
-  /** The range's next live key, where to continue deleting; undefined: none is left. */
+  /** The live key at which to continue deleting, or undefined if the range has none left. */
   readonly next: Key | undefined;
 }
 
-/** Key range of changes that are too many to list, both ends included. They are in the history. */
+/** The inclusive key range of a transaction whose changes are too large to list and must be read from the history. */
 export interface ChangedSpan {
   readonly first: Key;
   readonly last: Key;
@@ -142,7 +148,7 @@ export const listedBytesMax: number = 8 * 1024 * 1024;
 
 export interface WriteResult {
   readonly revision: number;
-  /** In order; empty if nothing was written, or if there is a `span`. */
+  /** The changes in order. The list is empty if nothing was written or if `span` is set. */
   readonly changes: readonly Change[];
   /** Set if the changes exceed `listedChangesMax` or `listedBytesMax`. */
   readonly span: ChangedSpan | undefined;
@@ -162,9 +168,12 @@ export interface Cursor {
 
 /** A point in the history. */
 export interface Moment {
-  /** Not 0. */
+  /** This must be an explicit revision, not 0 for the current one. */
   readonly revision: number;
-  /** Only this many changes of the revision have been made. @default all */
+  /**
+   * The number of the revision's changes that are visible.
+   * @default all
+   */
   readonly sub?: number | undefined;
 }
 
@@ -182,13 +191,14 @@ export interface ChangesStep {
   readonly nextSub: number | undefined;
 }
 
-/** A step of `HeldHistory` ends with the key-value or the missing page that reaches one of these. */
+/** A step of `HeldHistory` ends as soon as it reaches either of these limits. */
 export const heldStepRecords = 1_000;
 export const heldStepBytes: number = 128 * 1024;
 
 /**
- * The history from some revision on, for a client that reads at its own pace. Compactions wait until it is released,
- * but not for a reader that stalls or takes very long (see readers.ts). After either, reads throw a `CompactedError`.
+ * Protects the history from some revision on, for a client that reads at its own pace. Compactions wait until the hold
+ * is released, but revoke it if the reader stalls or takes too long (see readers.ts). Once it is released or revoked,
+ * reads throw a `CompactedError`.
  */
 export interface HeldHistory {
   /** The largest page that has been in memory. A step reads at least one record, which may be that large. */
@@ -202,11 +212,14 @@ export interface HeldHistory {
     range: KeyBounds & Moment,
     bounds: { readonly recordsMax: number; readonly sizesOnly: boolean },
   ): RangeStep | Missing;
-  /** The key-values of the first keys, at least one; undefined for a key that is not alive. */
+  /** Reads the first few of `keys`, and at least one. The result has undefined for a key that is not alive. */
   keys(keys: readonly Key[], moment: Moment): readonly (Payload | undefined)[] | Missing;
   /** One step of the changes of a revision. */
   changes(main: number, subs: SubRange): ChangesStep | Missing;
-  /** A part of the revision that has all its changes of the range, and possibly others; undefined if it has none. */
+  /**
+   * Returns sub revisions that cover all changes of revision `main` to the key range, and possibly other changes.
+   * Returns undefined only if the revision did not change the range.
+   */
   findChanges(main: number, range: KeyBounds): SubRange | undefined;
   /** The same payloads, in a form that does not keep evicted pages in memory. */
   retain(payloads: readonly Payload[]): readonly Payload[];
@@ -217,8 +230,8 @@ export interface HeldHistory {
 }
 
 /**
- * Reads from a `HeldHistory` in steps. A step yields an item, or undefined if it has none. `Missing`: these pages must
- * be in memory during the next step.
+ * A generator that reads from a `HeldHistory` in steps. Each step yields an item, or undefined if it produced none. If
+ * it yields `Missing`, the caller must load those pages and keep them in memory during the next step.
  */
 export type Reading<Item, Result = void> = Generator<Item | Missing | undefined, Result, undefined>;
 
@@ -249,16 +262,16 @@ export interface CompactionResult {
 
 export interface Store {
   readonly currentRevision: number;
-  /** -1 when never compacted. */
+  /** The revision of the latest requested compaction, or -1 if the store was never compacted. */
   readonly compactRevision: number;
   /**
    * Bytes of the key space as stored, including records waiting for compaction. The other buckets are not counted: they
    * are small in comparison.
    */
   readonly sizeBytes: number;
-  /** The same number: the space of removed records never counts, although it is returned later. */
+  /** Equals `sizeBytes`, because neither counts removed records, even before their disk space is reclaimed. */
   readonly sizeInUseBytes: number;
-  /** Live keys. */
+  /** The number of live keys. */
   readonly keyCount: number;
 
   write(): WriteTxn;
@@ -266,7 +279,7 @@ export interface Store {
   whenWritten(): Promise<void> | undefined;
   /** @throws {CompactedError | FutureRevisionError} */
   range(query: RangeQuery): Found | Missing;
-  /** The live key's state at the current revision. "changing": a write in progress has changed it. */
+  /** Returns the live key's state at the current revision, or "changing" if the open transaction has written it. */
   state(key: Key): KeyState | "changing" | undefined;
   /**
    * The key-value of a key at a revision (for prev_kv: mod_revision - 1); undefined if absent, deleted or compacted.
@@ -281,7 +294,7 @@ export interface Store {
 
   /** The size of a page that a read has just reported as missing. */
   sizeOf(page: PageRef): number;
-  /** Pages these queries need that are not in memory; mostly []. Queries that must fail need none. */
+  /** Returns the pages that must be loaded for these queries. Queries with an invalid revision are ignored. */
   missingFor(queries: readonly RangeQuery[]): readonly PageRef[];
   /** Loads the pages and keeps them in memory until the lease is released. */
   load(pages: readonly PageRef[]): Promise<PageLease>;
@@ -304,7 +317,8 @@ export interface Store {
   readonly isCompactionPending: boolean;
 
   /**
-   * Hash of the history up to `revision` (0: current); for one of `compactionHashes`, the hash before that compaction.
+   * Hashes the history up to `revision`, where 0 means the current revision. For the compact revision, it returns the
+   * hash from before that compaction if `compactionHashes` has it.
    * @throws {CompactedError | FutureRevisionError}
    */
   hashKv(revision: number): Promise<KeyValueHash>;

@@ -10,8 +10,8 @@ import type { Payload } from "./store-contract.ts";
 const recordsPerClockCheck = 1_000;
 
 /**
- * A stored record without its value: where it is, and as the payload its key-value. One object is reused for all
- * records of a segment, as a start visits millions.
+ * The location and metadata of a stored record. Its payload is the KeyValue without the value. One object is reused for
+ * all records of a segment, because opening a store visits millions of them.
  */
 export class StoredHead implements Appended, Payload, RecordHead {
   readonly bytes: Buffer;

@@ -1,6 +1,6 @@
-// Decides which members a snapshot contains. Upstream etcd up to 3.5 uses the v2 tree in the snapshot, from 3.6 on the
-// buckets of the store that comes with it, and either may be outdated. The one that matches the configuration of the
-// consensus core is right.
+// A snapshot lists the members twice, and either list may be outdated. Upstream etcd up to 3.5 uses the v2 tree in the
+// raft snapshot, and later versions use the buckets of the accompanying store. This file chooses the list that matches
+// the snapshot's raft configuration.
 import { formatHexId, type Logger } from "../../platform/base/index.ts";
 import type { ConfState, Snapshot } from "../../raft/index.ts";
 import { decodeV2State, MembershipFormatError, type MembershipStore, type V2State } from "../membership/index.ts";
@@ -45,7 +45,7 @@ function readTree({ data }: Snapshot, logger: Logger): V2State | undefined {
   }
 }
 
-/** Members that are not in the tree were removed, and stay removed. */
+/** Replaces the members with those of the v2 tree. Members that the tree lacks are marked as removed. */
 function takeFrom(tree: V2State, membership: MembershipStore): void {
   const kept = new Set(tree.members.map(({ id }) => id));
   const gone = membership.members().filter(({ id }) => !kept.has(id));

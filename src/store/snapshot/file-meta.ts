@@ -5,7 +5,7 @@ import { SnapshotRejectedError } from "./errors.ts";
 /** Index of the last log entry in the store, 8 bytes, big-endian. */
 export const indexKey = "consistent_index";
 const termKey = "term";
-/** In bucket `v2store`: `consistent_index` when that was written. */
+/** This key of bucket `v2store` holds the file's `consistent_index` at the time when that bucket was written. */
 export const v2PositionKey: Buffer = Buffer.from("at");
 
 export function bigEndian(value: number): Buffer {
@@ -14,10 +14,13 @@ export function bigEndian(value: number): Buffer {
   return bytes;
 }
 
-/** The file's log position and layout, which do not apply to a store filled from it. */
+/** These keys describe the file's own log position and format, so an import does not copy them. */
 export const ownMetaKeys: ReadonlySet<string> = new Set([indexKey, termKey, "confState", "storageVersion"]);
 
-/** A handful of key-values; none if there is no such bucket. Keys are ASCII. @throws {BoltError} */
+/**
+ * Reads the small bucket `meta` into a map, which is empty if the file has no such bucket.
+ * @throws {BoltError}
+ */
 export async function readMeta(file: BoltFile): Promise<ReadonlyMap<string, Buffer>> {
   const meta = new Map<string, Buffer>();
   if (!(await file.bucketNames()).includes("meta")) return meta;

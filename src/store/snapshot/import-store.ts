@@ -1,6 +1,5 @@
-// Fills an empty backend from a store in a bbolt file, which may have come with a snapshot from an appliance or an
-// upstream member. All key-values of buckets that exist here are kept, known or not, except those created anew: the
-// index, and the configuration, which belongs to the consensus core.
+// Fills an empty backend from a bbolt file written by an appliance or an upstream member. Every key-value of a known
+// bucket is copied, even if its key is unknown, except for `ownMetaKeys`.
 
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { Slicer } from "../../platform/base/index.ts";
@@ -11,21 +10,18 @@ import { createRevisionImporter } from "../mvcc/index.ts";
 import { SnapshotRejectedError } from "./errors.ts";
 import { indexKey, ownMetaKeys, readMeta, v2PositionKey } from "./file-meta.ts";
 
-/**
- * Size of the batch an import collects while another is written: some 20,000 leases, which block the event loop for
- * some 20 ms when they are passed to the backend.
- */
+/** An import commits a batch at this size. That is about 20,000 leases, which block the event loop for about 20 ms. */
 const importBatchBytes = 2 * 1024 * 1024;
 
 export interface StoreImport {
   readonly file: BoltFile;
   /** The snapshot's position in the log. */
   readonly metadata: Pick<SnapshotMetadata, "index" | "term">;
-  /** The log is not the one that the file belongs to: the file's own position is ignored. */
+  /** Set this if the store will be used with a new raft log, as in a restore. The file's index is then not checked. */
   readonly isNewLog?: boolean;
   /** Buckets to leave out. */
   readonly leftOut?: readonly Bucket[];
-  /** Must be empty. */
+  /** The backend to fill, which must be empty. */
   readonly backend: Backend;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -37,7 +33,7 @@ const pairOverheadBytes = 64;
 const neededBuckets = ["key", "meta"] as const;
 
 /**
- * Everything is durable when it resolves, with the snapshot's index.
+ * Imports the file and sets the consistent index to the snapshot's. Resolves when everything is durable.
  * @throws {SnapshotRejectedError | BoltError | RevisionPairError} if the file is damaged, or not the store of that
  * index
  */
@@ -72,8 +68,8 @@ async function listBuckets({ file, logger, leftOut = [] }: StoreImport): Promise
 }
 
 /**
- * Upstream members do not count entries that leave the store unchanged, so theirs may be lower; absent: nothing was
- * stored.
+ * Rejects a store that is ahead of its snapshot. A lower or missing index is valid, because upstream members do not
+ * advance it for entries that leave the store unchanged.
  */
 function checkIndex(stored: Buffer | undefined, snapshotIndex: number): void {
   if (stored === undefined) return;

@@ -11,7 +11,10 @@ export type LogRequest =
     }
   | { readonly kind: "v3"; readonly request: etcdserverpb.InternalRaftRequest };
 
-/** undefined for configuration changes, and for empty entries. @throws {ProtobufError} */
+/**
+ * Decodes the request in an entry. Returns undefined for a configuration change or an empty entry.
+ * @throws {ProtobufError}
+ */
 export function decodeLogRequest({ type, data }: Entry): LogRequest | undefined {
   if (type !== EntryType.normal || data.length === 0) return undefined;
   const content = decodeEntry(data);

@@ -27,7 +27,7 @@ const nowhere = { put: () => undefined, delete: () => undefined };
 /** Fills an empty store. */
 export function rebuildV2(store: V2Store, { snapshot, entries, logger }: LogOfV2): void {
   let isCounted = false;
-  // The membership itself is elsewhere: here only its writes matter, as they have indexes too.
+  // This membership is not persisted. It is replayed only because its changes also advance the v2 store's index.
   const membership = new MembershipStore({
     backend: nowhere,
     onWrite: (action, path) => isCounted && store.countClusterWrite(action, path),

@@ -22,23 +22,26 @@ import { bigEndian, v2PositionKey } from "./file-meta.ts";
 type Pairs = AsyncIterable<readonly BucketEntry[]>;
 
 interface StoreImageParts {
-  /** Owned by the image from now on, even if creating it fails. */
+  /** The image takes ownership of the snapshot, and closes it even if planning fails. */
   readonly snapshot: BackendSnapshot;
   /** The configuration at the snapshot's index. */
   readonly confState: ConfState;
   readonly clock: Clock;
   /**
-   * Whether the v2 store is in the file, which upstream etcd keeps elsewhere: always, or only if it has keys.
+   * When to include the v2 store, which upstream etcd does not keep in this file.
    * @default never
    */
   readonly v2Store?: "always" | "with keys" | undefined;
-  /** Only an appliance member reads it. @default false */
+  /**
+   * Whether only an appliance will read the image. If so, bucket `cluster` is copied unchanged.
+   * @default false
+   */
   readonly isForAppliance?: boolean;
   /** See `BoltOptions`. */
   readonly sliceMs?: number;
 }
 
-/** A store's image. Close it soon: until then the disk keeps data overwritten since. */
+/** A store in bbolt format. Close it soon, because its snapshot keeps obsolete data on disk. */
 export interface StoreImage {
   readonly format: "bolt";
   readonly sizeBytes: number;
@@ -99,15 +102,12 @@ const firstStorageVersion = "3.6.0";
 const authRevisionKey = Buffer.from("authRevision");
 const firstAuthRevision = Buffer.from([0, 0, 0, 0, 0, 0, 0, 1]);
 
-/** Whether a key-value of bucket `auth` has the value that a store without it implies. */
+/** Whether this is an auth revision of 1, which is equivalent to having no auth revision stored. */
 export function isFirstAuthRevision({ key, value }: BucketEntry): boolean {
   return key.equals(authRevisionKey) && value.equals(firstAuthRevision);
 }
 
-/**
- * The backend's key-values, including its own index and term, plus the configuration and the storage version. A
- * handful.
- */
+/** Yields the backend's bucket `meta` with the raft configuration and, from 3.6 on, the storage version added. */
 async function* metaPairs(snapshot: BackendSnapshot, confState: ConfState): AsyncGenerator<readonly BucketEntry[]> {
   const own = [{ key: confStateKey, value: Buffer.from(confStateJson(confState)) }];
   const version = (await gather(snapshot.entries("cluster"))).find(({ key }) => key.equals(clusterVersionKey));
@@ -132,7 +132,7 @@ async function* clusterPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry
   if (kept.length > 0) yield kept;
 }
 
-/** A handful of key-values. */
+/** Yields bucket `auth`, adding the initial auth revision if none is stored. */
 async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]> {
   const pairs = await gather(stored);
   const hasRevision = pairs.some(({ key }) => key.equals(authRevisionKey));
@@ -140,8 +140,8 @@ async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]>
 }
 
 /**
- * The index comes first. An upstream member that uses the file later advances the file's index but not this one, which
- * marks these key-values as stale.
+ * Yields bucket `v2store`, preceded by the current index. An upstream member that later uses the file advances only the
+ * index in `meta`, so a mismatch shows that the v2 data is stale.
  */
 async function* v2Pairs(snapshot: BackendSnapshot): AsyncGenerator<readonly BucketEntry[]> {
   yield [{ key: v2PositionKey, value: bigEndian(snapshot.consistentIndex.index) }];
@@ -158,7 +158,7 @@ function inOrder(pairs: readonly BucketEntry[]): BucketEntry[] {
   return pairs.toSorted((a, b) => Buffer.compare(a.key, b.key));
 }
 
-/** As Go prints a raftpb.ConfState: empty lists are left out, numbers are not rounded. */
+/** Formats a raftpb.ConfState as Go's JSON encoder does, without empty lists and with exact 64-bit IDs. */
 function confStateJson(confState: ConfState): string {
   const lists: readonly [string, readonly bigint[]][] = [
     ["voters", confState.voters],

@@ -1,6 +1,6 @@
 // The counters of /v2/stats/store.
 
-/** In the order in which they are shown. */
+/** The names are in the order in which the response lists them. */
 const names = [
   "getsSuccess",
   "getsFail",

@@ -6,12 +6,12 @@ export type Action = "get" | "create" | "set" | "update" | "delete" | "compareAn
 /** A node at one moment, without the nodes below it. */
 export interface NodeView {
   readonly key: string;
-  /** undefined for a directory, and for a node that is gone. */
+  /** The value is undefined for a directory and for a deleted or expired node. */
   readonly value?: string | undefined;
   readonly isDirectory?: boolean;
-  /** Unix time. */
+  /** The expiration in Unix nanoseconds, or undefined if the node has no TTL. */
   readonly expiresNs?: bigint | undefined;
-  /** Whole seconds that were left at that moment. */
+  /** The remaining TTL when the view was created, rounded up to whole seconds. */
   readonly ttlSeconds?: number | undefined;
   readonly modifiedIndex: number;
   readonly createdIndex: number;
@@ -30,7 +30,7 @@ export function isCreation({ action, previous }: V2Event): boolean {
   return action === "create" || (action === "set" && previous === undefined);
 }
 
-/** Paths are shown without `root`. */
+/** Encodes an event as JSON, removing the prefix `root` from its paths. */
 export function eventJson({ action, node, previous }: V2Event, root: string): string {
   const before = previous === undefined ? "" : `,"prevNode":${nodeJson(previous, root)}`;
   return `{"action":"${action}","node":${nodeJson(node, root)}${before}}`;
@@ -98,7 +98,7 @@ export function parseTime(text: string): bigint | undefined {
   return ms * nsPerMs + BigInt(digits.padEnd(9, "0"));
 }
 
-/** The whole seconds until then, rounded up. */
+/** Returns the time until the expiration, rounded up to whole seconds. */
 export function secondsUntil(expiresNs: bigint, nowNs: bigint): number {
   const left = expiresNs - nowNs;
   const seconds = left / nsPerSecond;

@@ -25,7 +25,7 @@ export class Expirations {
     return this.#heap[0];
   }
 
-  /** @param atNs undefined: never */
+  /** Sets or replaces a node's expiration time. Passing undefined removes it. */
   set(path: string, atNs: bigint | undefined): void {
     this.delete(path);
     if (atNs === undefined) return;
@@ -70,7 +70,7 @@ export class Expirations {
     }
   }
 
-  /** Returns whether it has moved. */
+  /** Moves the item at `from` down the heap, and returns whether it has moved. */
   #siftDown(from: number, end: number): boolean {
     let at = from;
     for (;;) {

@@ -6,7 +6,7 @@ import { isBelow } from "./paths.ts";
 /** The events that a watcher waits for. */
 export interface WatchFilter {
   readonly path: string;
-  /** Also changes below the path. */
+  /** Whether changes to the path's descendants match too. */
   readonly isRecursive: boolean;
   /** The lowest index that matches. */
   readonly since: number;
@@ -21,7 +21,7 @@ function countBytes({ node }: V2Event): number {
 
 /** The last events, for watchers that begin in the past. */
 export class V2History {
-  /** In order of their indexes. */
+  /** The events are sorted by index. */
   readonly #events: V2Event[] = [];
   readonly #bytesMax: number;
   #bytes = 0;
@@ -34,12 +34,12 @@ export class V2History {
     return this.#events;
   }
 
-  /** The oldest index it has; 0 if it is empty. */
+  /** The index of the oldest event, or 0 if the history is empty. */
   get firstIndex(): number {
     return this.#events[0]?.node.modifiedIndex ?? 0;
   }
 
-  /** Adds a stored event. Those stored under a higher limit stay until the next `add` evicts and deletes them. */
+  /** Adds an event from the backend without evicting any. If the size limit was lowered, the next `add` enforces it. */
   load(event: V2Event): void {
     this.#events.push(event);
     this.#bytes += countBytes(event);
@@ -67,7 +67,7 @@ export class V2History {
       if (isRefresh || node.modifiedIndex < since) return false;
       if (node.key === path || (isRecursive && isBelow(path, node.key))) return true;
       const isGone = action === "delete" || action === "expire";
-      // As upstream: "/a" is a prefix of "/ab", too.
+      // As in upstream etcd, this compares string prefixes, so deleting "/a" also matches a watcher of "/ab".
       return isGone && previous?.isDirectory === true && path.startsWith(previous.key);
     });
   }

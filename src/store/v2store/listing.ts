@@ -1,4 +1,4 @@
-// The JSON of a node with those below it, a piece for each node.
+// This file encodes a node and its descendants as JSON, in pieces, so that a large listing can be interrupted.
 import { fieldsAfterNodes, fieldsBeforeNodes, type NodeView, secondsUntil } from "./event.ts";
 import { nodesPerTick } from "./limits.ts";
 import { childPath, compareText, isHiddenName } from "./paths.ts";

@@ -45,17 +45,19 @@ export class NodeSnapshot {
     return this.#isShort;
   }
 
-  /** Characters that are encoded already. */
+  /** The number of characters that the constructor has already encoded. */
   get begunLength(): number {
     return this.#begin.length;
   }
 
-  /** undefined for a directory. */
+  /** The key's value, or undefined if the node is a directory. */
   get value(): string | undefined {
     return this.#node.value;
   }
 
-  /** Names of the nodes in a directory, in order, without hidden ones. Read them at once. */
+  /**
+   * The sorted names of a directory's visible children. Read them before the next write, as the tree may not be frozen.
+   */
   get names(): readonly string[] {
     const names = [...(this.#node.children?.entries() ?? [])].map(([name]) => name);
     return names.filter((name) => !isHiddenName(name)).sort(compareText);

@@ -1,9 +1,9 @@
 // Paths of nodes: absolute, without empty, `.` and `..` parts.
 
-/** Where the keys of clients are. */
+/** The directory that holds the keys of clients. */
 export const keysRoot = "/1";
 
-/** As Go's path.Clean of an absolute path. */
+/** Normalizes an absolute path as Go's path.Clean does. */
 export function cleanPath(path: string): string {
   const parts: string[] = [];
   for (const part of path.split("/")) {
@@ -26,18 +26,17 @@ export function isHiddenName(name: string): boolean {
   return name.startsWith("_");
 }
 
-/** Whether a watcher of `watched` must not see changes of `path`, as a part of it below is hidden. */
+/** Whether `path` has a hidden component below `watched`. A watcher of `watched` must not see its changes then. */
 export function isHiddenFrom(watched: string, path: string): boolean {
   if (watched.length > path.length) return false;
   return cleanPath(path.slice(watched.length)).includes("/_");
 }
 
-/** Whether `path` is below `directory`. */
 export function isBelow(directory: string, path: string): boolean {
   return path.startsWith(directory === "/" ? "/" : `${directory}/`) && path !== directory;
 }
 
-/** By code points, which is the order of the bytes in UTF-8. */
+/** Compares strings by code point, which equals the byte order of their UTF-8 encodings. */
 export function compareText(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at++) {

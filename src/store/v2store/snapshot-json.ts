@@ -17,7 +17,10 @@ import type { TreeNode } from "./tree.ts";
 
 const never = "0001-01-01T00:00:00Z";
 
-/** The state in pieces. @param clusterNode - the JSON of the node /0 */
+/**
+ * Yields the store's JSON in pieces.
+ * @param clusterNode - the JSON of the node /0
+ */
 export function* snapshotJson(store: V2Store, clusterNode: string): Generator<string> {
   const { history, index, counts } = store;
   yield '{"Root":';
@@ -46,7 +49,10 @@ interface Open {
   separator: string;
 }
 
-/** Not recursive: a tree may be deeper than the stack. @param first - children of the top that are not in the tree */
+/**
+ * Encodes a tree with an explicit stack, because it may be too deep for recursion.
+ * @param first - the JSON of additional children of the top node, which are not stored in the tree
+ */
 function* nodeJson(top: string, root: TreeNode, first: string): Generator<string> {
   const stack: Open[] = [{ path: top, children: root.children!.entries(), separator: "," }];
   yield `${beginJson(top, root)}${first}`;
@@ -111,7 +117,7 @@ interface ViewJson {
 }
 
 /**
- * The records that the backend keeps of such a state, without those of the node /0.
+ * Converts the v2 state of a raft snapshot to backend records, leaving out /0.
  * @throws {SyntaxError | TypeError}
  */
 export function* parseV2Records(state: Buffer): Generator<StoredRecord> {
@@ -133,7 +139,10 @@ export function* parseV2Records(state: Buffer): Generator<StoredRecord> {
   yield { kind: "state", state: { index: json.CurrentIndex ?? 0, counts: json.Stats ?? {} } };
 }
 
-/** The store index (number of writes) of such a state. @throws {SyntaxError} */
+/**
+ * Returns the store index, which is the number of writes, from the v2 state of a raft snapshot.
+ * @throws {SyntaxError}
+ */
 export function parseV2Index(state: Buffer): number {
   return (JSON.parse(state.toString()) as StateJson).CurrentIndex ?? 0;
 }

@@ -14,17 +14,19 @@ import { type V2Watcher, Watchers } from "./watchers.ts";
 
 type Request = etcdserverpb.Request;
 
-/** The result of a request; undefined if no caller waits for it. */
+/** The result of a request. It is undefined for requests without a response, such as SYNC. */
 export type V2Result = V2Event | NodeSnapshot | V2Error | undefined;
 
-/** Yields where it may be interrupted: the tree is changed by then, but not everything is passed to the backend. */
+/** Work that may be interrupted at each yield. The tree has changed by then, but the backend may lag behind it. */
 type Steps<Result> = Generator<undefined, Result, undefined>;
 
 export interface V2StoreDeps {
   readonly stored: V2Persistence;
-  /** The size of the values in the event history. Members may differ: only their own watchers read it. */
+  /**
+   * Limits the size of the values in the event history. It may differ between members, as only local watchers use it.
+   */
   readonly historyBytesMax?: number | undefined;
-  /** Unix time. Members may differ: it only decides which TTLs are shown. */
+  /** Returns the Unix time. Clock skew between members is harmless, because this only affects the TTLs shown. */
   nowNs(): bigint;
 }
 
@@ -77,7 +79,7 @@ export class V2Store {
     return this.#history.events;
   }
 
-  /** When the next node expires; Unix time. */
+  /** The Unix time at which the next node expires, or undefined if no node has a TTL. */
   get nextExpirationNs(): bigint | undefined {
     return this.#expirations.first?.atNs;
   }
@@ -286,7 +288,7 @@ export class V2Store {
 
   #update(path: string, change: Change, clusterVersion: string | undefined): V2Event {
     this.#rejectRoots(path, "updateSuccess");
-    // Upstream counts what follows as a success.
+    // Only the lookup can count as a failure, because upstream's statistics count the errors below as successes.
     const old = this.#counted("update", () => this.#find(path));
     if (old.children !== undefined) {
       if (change.value !== "") throw this.#error("notFile", path);
@@ -324,7 +326,7 @@ export class V2Store {
     this.#index++;
     const isDirectory = old.children !== undefined;
     const value = isRefresh ? old.value : change.value;
-    // A directory keeps its index.
+    // An update does not change the stored `modifiedIndex` of a directory.
     const changed = isDirectory ? {} : { value, modifiedIndex: this.#index };
     const node = { ...old, ...changed, expiresNs };
     this.#putNode(path, node);
@@ -393,8 +395,8 @@ export class V2Store {
   }
 
   /**
-   * Counts a write of the cluster's own data, which upstream members keep in the same store: members, their attributes,
-   * the version. It is in the history too, since that has an event for each index.
+   * Advances the index for a change to the members or the cluster version, because upstream members keep those in the
+   * v2 store. It also adds an event, because the history must have one for each index.
    */
   countClusterWrite(action: keyof typeof clusterWrites, path: string): void {
     this.#index++;
@@ -428,7 +430,7 @@ export class V2Store {
     throw this.#error(found.isKey ? "notDirectory" : "keyNotFound", found.path);
   }
 
-  /** @param counted - upstream counts some errors as successes */
+  /** @param counted - the success counter to increment on rejection, to match upstream's statistics */
   #rejectRoots(path: string, counted?: CountName): void {
     if (path !== "/" && path !== "/0" && path !== keysRoot) return;
     if (counted !== undefined) this.#counts[counted]++;

@@ -5,11 +5,11 @@ import { childPath, splitPath } from "./paths.ts";
 export interface TreeNode {
   readonly createdIndex: number;
   readonly modifiedIndex: number;
-  /** Unix time; undefined: never. */
+  /** The expiration in Unix nanoseconds, or undefined if the node has no TTL. */
   readonly expiresNs: bigint | undefined;
-  /** undefined for a directory. */
+  /** The key's value, or undefined if the node is a directory. */
   readonly value: string | undefined;
-  /** undefined for a key. */
+  /** The directory's children by name, or undefined if the node is a key. */
   readonly children: ShardedMap<string, TreeNode> | undefined;
   /** The tree's generation when the directory was created or copied. */
   readonly generation: number;
@@ -20,12 +20,13 @@ type NodeFields = Omit<TreeNode, "children" | "generation">;
 /** Where a path lookup stopped early. */
 interface LookupMiss {
   readonly path: string;
-  /** True: the node is a key, so it has no children. False: it does not exist. */
+  /** True if the lookup hit a key where it needed a directory, and false if the node does not exist. */
   readonly isKey: boolean;
 }
 
 /**
- * The nodes by their paths. Reads that need many ticks freeze it: later changes then go to copies of the directories.
+ * A copy-on-write tree of the v2 nodes. A read that spans several event loop ticks freezes the tree, and later writes
+ * then copy the directories that they change.
  */
 export class Tree {
   #generation = 0;
@@ -60,7 +61,6 @@ export class Tree {
     return node;
   }
 
-  /** undefined if there is none. */
   get(path: string): TreeNode | undefined {
     const found = this.find(path);
     return isNode(found) ? found : undefined;

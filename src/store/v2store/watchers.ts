@@ -3,7 +3,7 @@ import type { WatchFilter } from "./history.ts";
 import { childPath, isBelow, isHiddenFrom, splitPath } from "./paths.ts";
 
 export interface V2Watcher extends WatchFilter {
-  /** Also updated when the store is replaced. */
+  /** The lowest index that matches. It is advanced when the store is replaced, so that no event is sent twice. */
   since: number;
   /** The watcher receives all events, not only the first. */
   readonly isStream: boolean;
@@ -59,7 +59,7 @@ export class Watchers {
     if (this.#size === 0) return;
     const { key } = event.node;
     this.#notifyAt(key, event, true);
-    // Nothing is below a key, and there may be very many watchers.
+    // A key has no descendants, so the scan of all watched paths is needed only for a directory.
     if (event.previous?.isDirectory !== true) return;
     for (const path of [...this.#byPath.keys()]) {
       if (isBelow(key, path) && wasThere(path)) this.#notifyAt(path, event, true);

@@ -53,7 +53,7 @@ export async function createWal(disk: Disk, options: CreateWalOptions): Promise<
     await disk.syncDirectory(dir);
   } catch (error) {
     await file?.close();
-    // On a full disk every byte counts. What cannot be removed now is removed by the next attempt.
+    // Free the space now, as the disk may be full. If this fails, the next attempt removes the file.
     await disk.remove(building).catch(() => undefined);
     throw error;
   }

@@ -1,5 +1,5 @@
-// What remains to be done with a WAL that cannot be opened. Its files stay in their directories, which may be mount
-// points, under another name.
+// This file handles a WAL that is too damaged to open. Its files are renamed individually, because their directories
+// may be mount points.
 import type { Clock, Disk } from "../../platform/base/index.ts";
 import { type RecordView, recordTypes } from "./frame.ts";
 import { listSegments, walkSegments } from "./segments.ts";
@@ -11,7 +11,7 @@ interface LogDirs {
   readonly snap: string;
 }
 
-/** The metadata of the newest segment in which it is intact. */
+/** Returns the cluster and member metadata from the newest segment whose metadata record is intact. */
 export async function salvageMetadata(
   disk: Disk,
   { dir, clock }: { readonly dir: string; readonly clock: Clock },

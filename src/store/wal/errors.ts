@@ -49,7 +49,7 @@ interface CorruptionFacts {
   readonly found: string;
 }
 
-/** Bytes on disk are not what was once written. Nothing on disk has been changed. */
+/** A WAL or snapshot file is corrupt. The operation that found this has not modified the file. */
 export class WalCorruptionError extends Error {
   override readonly name = "WalCorruptionError";
   readonly code: CorruptionCode;

@@ -33,7 +33,7 @@ export class FilePipeline {
     });
   }
 
-  /** Hands over the spare. */
+  /** Returns the spare segment, creating it now if none was prepared. The caller then owns the file. */
   async take(): Promise<SpareSegment> {
     const spare = this.#spare ?? this.#make();
     this.#spare = undefined;

@@ -99,8 +99,8 @@ export async function isFrameConsistent(file: ReadOnlyFile, offset: number): Pro
 }
 
 /**
- * Whether a disk sector of the record at `from` was never written: zero from the start of the record or the sector to
- * the end of the sector. Data before `from` was written earlier.
+ * Whether the record overlaps a disk sector that is all zeros, which indicates a torn write. In the first sector, only
+ * the bytes from `from` on are tested, because the others belong to earlier records.
  */
 export async function hasUnwrittenSector(
   file: ReadOnlyFile,

@@ -15,7 +15,7 @@ export const recordTypes = { metadata: 1, entry: 2, hardState: 3, crc: 4, snapsh
 
 export const frameHeaderBytes = 8;
 
-/** Zeros that follow a record of this length. */
+/** Returns the number of zero bytes that pad a record of this length to a multiple of 8. */
 export function paddingBytes(recordBytes: number): number {
   return -recordBytes & 7;
 }

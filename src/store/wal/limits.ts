@@ -11,15 +11,15 @@ export const segmentBytesDefault = 64_000_000;
 export const writeBytesMax = 8 * 1024 * 1024;
 
 /**
- * Entry data that is encoded at once: 5 ms of work. More is written in chunks ("runs") of this size, each of them one
- * write, unless a single entry is larger.
+ * Large appends are split into "runs" with at most this much entry data, which takes about 5 ms to encode. An entry
+ * that is larger forms a run of its own.
  */
 export const runBytesDefault = 2 * 1024 * 1024;
 
-/** Unsynced records of a new commit index in the page cache; past this the next one is made durable. */
+/** Records that only advance the commit index are written without a sync, until they exceed this size. */
 export const unsyncedBytesMax = 64 * 1024;
 
-/** Encoded records that wait while a write runs. Raft's own flow control keeps far below it. */
+/** The limit on encoded records that wait for the current write. Raft's flow control stays far below it. */
 export const pendingBytesMax = 512 * 1024 * 1024;
 
 /** An output buffer that a large batch has grown past this is dropped after use. */
@@ -28,10 +28,10 @@ export const bufferKeepBytes = 4 * 1024 * 1024;
 /** Initial size of an output buffer. */
 export const bufferFirstBytes = 256 * 1024;
 
-/** Bytes read, checked and decoded between two event loop ticks: 2 ms of work, 5 in a cold process. */
+/** This much is read, verified and decoded per event loop tick. It takes 2 ms, or 5 ms in a cold process. */
 export const readSliceBytes = 512 * 1024;
 
-/** How much a disk that was full must accept before the WAL is written again. */
+/** After the disk was full, a test write of this size must succeed before the WAL accepts appends again. */
 export const recoverProbeBytes = 1024 * 1024;
 
 /** The smallest unit that a disk writes atomically; etcd's rule for torn writes uses it. */

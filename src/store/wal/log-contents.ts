@@ -19,7 +19,10 @@ export class LogContents {
   metadata: Buffer | undefined;
   /** Whether a snapshot mark for the start was found. */
   startMarked = false;
-  /** The last snapshot after the start that replaced entries read here, once it was committed. */
+  /**
+   * The last mark after the start whose snapshot replaced the log. If it is committed, the WAL cannot be opened from
+   * this start.
+   */
   replacedBy: SnapshotMark | undefined;
   /** Index of the last entry or mark read: the last one that raft appended. */
   lastIndex: number;
@@ -33,7 +36,7 @@ export class LogContents {
     this.#startTerm = start.index === 0 ? 0 : undefined;
   }
 
-  /** Whether the segment being read has shown its crc and metadata records. */
+  /** Whether the current segment's leading crc and metadata records have been read. */
   get segmentHasHead(): boolean {
     return this.#recordsInSegment >= 2;
   }
@@ -76,7 +79,7 @@ export class LogContents {
     }
   }
 
-  /** An entry at or before the last one replaces it and everything after it (raft paper 5.3: conflicting entries). */
+  /** An entry whose index already exists replaces that entry and all later ones (raft paper, section 5.3). */
   #takeEntry(entry: Entry): RecordFault | undefined {
     const place = entry.index - this.start.index - 1;
     if (place < 0) {
@@ -126,7 +129,8 @@ export class LogContents {
         };
       }
       this.startMarked = true;
-      // A v2 backup has the entries after its snapshot, and only those, before the mark.
+      // In a v2 backup, only the entries after the snapshot precede the mark. They must be kept, so the mark's term is
+      // trusted if the entry at the start index was not seen.
       this.#startTerm ??= mark.term;
     }
     this.lastIndex = Math.max(this.lastIndex, mark.index);

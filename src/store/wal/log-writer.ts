@@ -50,7 +50,7 @@ export class LogWriter {
     });
   }
 
-  /** Writes what is new in the batch, without a sync. The batch keeps it. */
+  /** Writes the batch's new bytes without a sync. They stay in the batch, and the next durable write repeats them. */
   async writeUnsynced(batch: WriteBatch): Promise<void> {
     const bytes = batch.encoder.bytes(batch.writtenBytes);
     const position = batch.start.offset + batch.writtenBytes;
@@ -106,7 +106,7 @@ export class LogWriter {
     }
     this.#file = spare.file;
     await disk.syncDirectory(dir).catch((cause: unknown) => {
-      // Either name may be on disk now: which one survives a crash is unknown.
+      // The error is wrapped to make it fatal, because it is unknown whether the rename would survive a crash.
       throw new WalError("io", `Cannot make a segment's name durable in ${dir}`, { cause });
     });
     await full.close();
@@ -122,7 +122,7 @@ export class LogWriter {
   }
 }
 
-/** Writes in parts of writeBytesMax, each durable before the next: no more than that can ever be torn. */
+/** Syncs after every `writeBytesMax` bytes, because tail repair assumes that a crash cannot tear more than that. */
 async function writeDurable(file: DiskFile, bytes: Buffer, position: number): Promise<void> {
   for (let at = 0; at < bytes.length; at += writeBytesMax)
     await file.writeDurable(bytes.subarray(at, at + writeBytesMax), position + at);

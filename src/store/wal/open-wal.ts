@@ -14,8 +14,8 @@ import { encodeSegmentHead, type LogPosition } from "./write-batch.ts";
 
 export interface OpenWalOptions extends WalOptions, ReadWalOptions {
   /**
-   * The entries up to this index are known to have been synced. With it, a tail is cut off only if a crash explains
-   * its state, as anything else may have been acknowledged.
+   * The entries up to this index are known to have been synced. If this is set, only a torn tail is repaired. Other
+   * damage is an error, because the damaged record may have been acknowledged.
    */
   readonly syncedIndex?: number | undefined;
 }
@@ -30,7 +30,7 @@ export interface OpenedWal {
   readonly repaired: TailRepair | undefined;
 }
 
-/** A spare segment left by a killed process. */
+/** Removes the spare segments that a killed process left behind. */
 async function removeSpares(disk: Disk, dir: string): Promise<void> {
   for (const { name } of await disk.readDirectory(dir))
     if (spareNames.includes(name)) await disk.remove(`${dir}/${name}`);
@@ -57,7 +57,7 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   }
   const repaired = damage === undefined ? undefined : await truncateTail(disk, damage, clock);
   await removeSpares(disk, dir);
-  // A killed process may have left names that are not durable yet: the last segment's, and the log's own.
+  // A killed process may not have synced the directory entries of the last segment and of the WAL directory.
   await disk.syncDirectory(dir);
   await disk.syncDirectory(dirname(dir));
   const file = await disk.open(path, "existing");
@@ -68,7 +68,7 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   const wal = new Wal({ disk, dir, metadata, segments, file, position }, options);
   return { wal, metadata, hardState, entries, repaired };
 
-  /** A last segment whose first records are damaged has nothing usable: it starts anew. */
+  /** Reinitializes the last segment. If its leading records are damaged, nothing in it is usable. */
   async function rewriteHead(): Promise<{ offset: number; crc: number }> {
     const encoder = new RecordEncoder(end.crc);
     encodeSegmentHead(encoder, { metadata, hardState: contents.hardState });

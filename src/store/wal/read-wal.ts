@@ -38,7 +38,7 @@ export async function readLog(disk: Disk, options: ReadWalOptions): Promise<WalS
 }
 
 /**
- * Returns the metadata.
+ * Checks that the records are sufficient to start raft, and returns the WAL's metadata.
  * @throws {WalCorruptionError} If raft cannot start from these records.
  */
 export function checkContents(reading: WalScan): Buffer {

@@ -56,14 +56,14 @@ export class RecordEncoder {
     this.#finish(recordTypes.hardState, at, dataBytes);
   }
 
-  /** A metadata or snapshot record. */
+  /** Appends a metadata or snapshot record. */
   data(type: typeof recordTypes.metadata | typeof recordTypes.snapshot, data: Buffer): void {
     const at = this.#dataPosition(data.length);
     this.#buffer.set(data, at);
     this.#finish(type, at, data.length);
   }
 
-  /** The record that opens a segment. */
+  /** Appends the crc record that begins every segment. */
   crcRecord(): void {
     const at = this.#dataPosition(0);
     this.#finish(recordTypes.crc, at, 0);

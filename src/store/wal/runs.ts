@@ -30,7 +30,7 @@ export async function appendInRuns(
     const run = entries.slice(start, end);
     const state = end < entries.length ? stateUpTo(run.at(-1)!.index, hardState, into.hardStateNow()) : hardState;
     const next = into.append({ entries: run, hardState: state });
-    // If the run before failed, so has this one.
+    // If the previous run fails, this one fails too and is never awaited, so prevent an unhandled rejection.
     next.catch(() => undefined);
     await written;
     written = next;
@@ -39,7 +39,9 @@ export async function appendInRuns(
   await written;
 }
 
-/** End of the run that begins at `start`: after the last entry that fits, and after at least one. */
+/**
+ * Returns the exclusive end of the run that begins at `start`. A run has at least one entry, even if it is too large.
+ */
 function endOfRun(entries: readonly Entry[], start: number, runBytes: number): number {
   let bytes = 0;
   let end = start;
@@ -49,7 +51,7 @@ function endOfRun(entries: readonly Entry[], start: number, runBytes: number): n
   return end;
 }
 
-/** The WAL never records a commit index beyond its last entry. */
+/** Returns the hard state for an intermediate run. The commit index is capped, as it must not exceed the last entry. */
 function stateUpTo(lastIndex: number, wanted: HardState | undefined, now: HardState): HardState | undefined {
   if (wanted === undefined) return undefined;
   return { ...wanted, commit: Math.max(now.commit, Math.min(wanted.commit, lastIndex)) };

@@ -17,7 +17,7 @@ export function formatSegmentName(name: SegmentName): string {
   return `${hex16(name.seq)}-${hex16(name.firstIndex)}.wal`;
 }
 
-/** Undefined if the file is not a segment. */
+/** Parses a file name, or returns undefined if it is not the name of a WAL segment. */
 export function parseSegmentName(file: string): SegmentName | undefined {
   const match = /^([0-9a-f]{16})-([0-9a-f]{16})\.wal$/.exec(file);
   if (match === null) return undefined;

@@ -23,7 +23,7 @@ import type { SnapshotMark } from "./snapshot-mark.ts";
 
 export interface SnapshotSave {
   readonly encodeMs: number;
-  /** Includes the fsync. */
+  /** The duration of the write, including the fsync. */
   readonly writeMs: number;
 }
 
@@ -134,7 +134,6 @@ export class SnapshotFiles {
     if (newest !== undefined) await this.#load(newest.name, disk);
   }
 
-  /** Removes one file. */
   async remove(at: { readonly term: number; readonly index: number }): Promise<void> {
     const { dir } = this.#options;
     await this.#disk.remove(`${dir}/${formatSnapshotName(at)}`);
@@ -150,7 +149,7 @@ export class SnapshotFiles {
     return paths;
   }
 
-  /** Newest first. */
+  /** Lists the snapshot files, newest first. */
   async #list(): Promise<SnapshotName[]> {
     const found: SnapshotName[] = [];
     for (const { name } of await this.#disk.readDirectory(this.#options.dir)) {

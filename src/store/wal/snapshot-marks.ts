@@ -18,7 +18,7 @@ export async function readSnapshotMarks(
 ): Promise<SnapshotMark[]> {
   const { fromIndex = 0 } = options;
   const all = newestInSequence(await listSegments(disk, options.dir));
-  // A mark comes after the entries in its snapshot.
+  // A mark is written after the entries that its snapshot covers, so earlier segments cannot contain it.
   const first = all.findLastIndex((segment) => segment.firstIndex <= fromIndex);
   const segments = all.slice(Math.max(0, first));
   const marks: SnapshotMark[] = [];

@@ -40,7 +40,9 @@ export interface TailRepair {
 interface Tail {
   readonly path: string;
   readonly end: SegmentEnd;
-  /** Whether the segment's first records are intact. They are durable before the segment is renamed: never torn. */
+  /**
+   * Whether the segment's leading records are intact. A crash cannot tear them, as they are synced before the rename.
+   */
   readonly hasHead: boolean;
   readonly clock: Clock;
 }
@@ -49,8 +51,8 @@ interface Tail {
 type TailDamage = Omit<TailRepair, "copy">;
 
 /**
- * Where another record seems to begin after the broken one: from `recordEnd` on, if that is known, else anywhere after
- * its first byte.
+ * Returns the offset of something that looks like a record after the broken one. It searches from `recordEnd` if that
+ * is known, and falls back to searching from the broken record's second byte.
  */
 async function findNextRecord(
   file: DiskFile,
@@ -67,7 +69,7 @@ async function findNextRecord(
 }
 
 /**
- * What to cut off, or undefined if the WAL ends properly.
+ * Describes the damaged tail to truncate, or returns undefined if the WAL ends cleanly.
  * @throws {WalCorruptionError} If the damage is not at the tail.
  */
 export async function checkTail(disk: Disk, tail: Tail): Promise<TailDamage | undefined> {

@@ -30,7 +30,7 @@ const readers = new Map<number, (bytes: Buffer, start: number, end: number) => u
   [recordTypes.snapshot, readSnapshotMark],
 ]);
 
-/** The checksum does not cover a record's type, so the content must fit it. */
+/** The checksum does not cover a record's type, so this checks the type against the record's position and content. */
 function checkType({ type, bytes, dataStart, dataEnd }: RecordView, place: number): RecordFault | undefined {
   const fits = place < headTypes.length ? type === headTypes[place] : readers.get(type)?.(bytes, dataStart, dataEnd);
   return fits ? undefined : { code: "misplaced-record", expected: "another type of record", found: `type ${type}` };

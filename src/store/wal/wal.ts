@@ -39,11 +39,11 @@ type WalState =
   | { readonly kind: "open" }
   /** The disk is full. Everything durable is safe; `recover` makes the WAL writable once there is space. */
   | { readonly kind: "full"; readonly cause: unknown }
-  /** A write or sync failed, and what it left on disk is unknown. Final. */
+  /** A write or sync failed, and the state on disk is unknown. The WAL cannot recover from this. */
   | { readonly kind: "failed"; readonly cause: unknown }
   | { readonly kind: "closed" };
 
-/** The result of createWal and openWal. */
+/** The state that `createWal` and `openWal` pass to the constructor. */
 interface WalParts {
   readonly disk: Disk;
   readonly dir: string;
@@ -55,7 +55,11 @@ interface WalParts {
   readonly position: LogPosition;
 }
 
-/** Use createWal or openWal instead. */
+/**
+ * The write-ahead log makes raft's entries, hard state and snapshot marks durable. Only one write runs at a time. After
+ * a failed write it rejects all appends, and only a full disk is recoverable. Get an instance from `createWal` or
+ * `openWal`.
+ */
 export class Wal {
   readonly #parts: WalParts;
   readonly #segmentBytes: number;
@@ -106,10 +110,12 @@ export class Wal {
   }
 
   /**
-   * Appends entries, then the hard state. Resolves once they are durable or, if only the commit index changed, once the
-   * system has them. Appends resolve in order. The first entry may have any index already in the WAL: it and those
-   * after it replace what was there. Entries of more than `runBytes` are written in runs, one after the other: until it
-   * resolves they must not change, and nothing else may be appended.
+   * Appends the entries and then the hard state, and resolves once they are durable. If only the commit index changed,
+   * it resolves without a sync. Appends resolve in order. If the first entry's index is already in the WAL, the new
+   * entries replace the old ones from that index on.
+   *
+   * Entries that total more than `runBytes` are written in several runs. Until such an append resolves, the caller must
+   * neither change the entries nor append anything else.
    * @throws {WalError}
    */
   append(batch: AppendBatch): Promise<void> {
@@ -172,12 +178,15 @@ export class Wal {
     await this.#submit({ lastIndex, hardState }, true);
   }
 
-  /** The next record begins a new segment. */
+  /** Makes the next record begin a new segment. */
   cut(): void {
     this.#isCutDue = true;
   }
 
-  /** Reads the durable records that a start from the snapshot at `index` would. @throws {WalCorruptionError} */
+  /**
+   * Verifies the durable records that a restart from the snapshot at `index` would read.
+   * @throws {WalCorruptionError}
+   */
   verify(disk: ReadOnlyDisk, index: number): Promise<void> {
     const { segment, offset } = this.#writer.durable;
     const segments = segmentsFrom([...this.#segments.filter(({ seq }) => seq < segment.seq), segment], index);
@@ -195,7 +204,7 @@ export class Wal {
       const [oldest, next] = this.#segments;
       if (oldest === undefined || next === undefined || next.firstIndex >= options.index) break;
       await this.#parts.disk.remove(oldest.path);
-      // One by one: a crash must not undo an older removal and keep a newer one.
+      // Each removal is synced separately, so that a crash cannot leave a gap in the sequence of segments.
       await this.#parts.disk.syncDirectory(this.#parts.dir);
       this.#segments.shift();
       removed.push(oldest.path);

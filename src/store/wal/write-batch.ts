@@ -31,9 +31,9 @@ export class WriteBatch {
   /** Where the WAL ends after the batch. */
   end: LogPosition;
   waiters: Waiter[] = [];
-  /** Contains something that must survive a crash of the machine before its waiters continue. */
+  /** Whether the batch must be synced before its waiters are resolved. */
   mustBeDurable: boolean;
-  /** Bytes already written without a sync. A durable write repeats them: only its own range is durable. */
+  /** The number of bytes written without a sync. A durable write repeats them, because it syncs only its own range. */
   writtenBytes = 0;
 
   constructor(encoder: RecordEncoder, start: LogPosition, opensSegment = false) {

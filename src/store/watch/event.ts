@@ -24,13 +24,13 @@ export class WatchEvent {
     this.change = change;
   }
 
-  /** The encoded event with tag and length, never to be changed. */
+  /** Returns the encoded event with its tag and length. The buffer is shared and must not be modified. */
   field(): Buffer {
     this.#field ??= encodeField(this.change, undefined);
     return this.#field;
   }
 
-  /** The same with prev_kv, unless that is compacted. */
+  /** Like `field`, but includes prev_kv unless that has been compacted. */
   fieldWithPrevious(store: Pick<Store, "at">): Buffer | Missing {
     if (this.change.isCreate) return this.field();
     if (this.#fieldWithPrevious !== undefined) return this.#fieldWithPrevious;

@@ -6,7 +6,7 @@ import type { WatchGroup } from "./watcher.ts";
 /** The events that a group missed from some revision on. */
 interface MissedEvents {
   readonly kind: "missed";
-  /** Encoded, in order, whole revisions; possibly none. */
+  /** The encoded events of whole revisions, in order. The list may be empty. */
   readonly fields: readonly Buffer[];
   /** All events of lower revisions have been returned. */
   readonly next: number;
@@ -22,7 +22,7 @@ interface HistorySlice {
   readonly from: number;
   readonly next: number;
   readonly events: readonly WatchEvent[];
-  /** At least the size of the encodings with previous key-values that its events keep. */
+  /** An upper bound on the size of the prev_kv encodings that the slice's events have cached. */
   encodedBytes: number;
 }
 
@@ -47,20 +47,20 @@ export class WatchHistory {
     this.#store = store;
   }
 
-  /** Drops the cache: no watcher lags behind any more. */
+  /** Drops the cached events. The hub calls this when no watcher is left in the catch-up queue. */
   release(): void {
     this.#slice = undefined;
     this.#last = undefined;
   }
 
-  /** `from` must be neither compacted nor in the future. */
+  /** Returns the group's next events from revision `from`, which must be neither compacted nor in the future. */
   missedBy(group: WatchGroup, from: number): MissedEvents | LargeAhead | Missing {
     if (this.#last?.group === group && this.#last.from === from) return this.#last.missed;
     if (this.#large?.revision === from) return this.#large;
     const slice = this.#sliceAt(from);
     if ("kind" in slice) return slice;
     const missed = this.#select(slice, group, from);
-    // The slice stays while pages are missing: it has the events whose pages were loaded before.
+    // An oversized slice is kept while pages are missing, so that the retry reuses the events already encoded.
     if (missed.kind !== "missing" && slice.encodedBytes > sharedEventBytesMax) this.#slice = undefined;
     if (missed.kind === "missed") this.#last = { group, from, missed };
     return missed;
@@ -82,15 +82,15 @@ export class WatchHistory {
   }
 
   /**
-   * Ends before the first revision whose previous key-value is not in memory; if that is the first one, returns the
-   * missing pages.
+   * Selects the group's events from the slice. It stops before the first revision that needs a previous key-value that
+   * is not in memory. If no events precede that revision, it returns the pages to load.
    */
   #select(slice: HistorySlice, group: WatchGroup, from: number): MissedEvents | LargeAhead | Missing {
     const { prevKv } = group.options;
     const fields: Buffer[] = [];
     const pages = new Set<PageRef>();
     let bytes = 0;
-    /** The revision being read, and where it began. */
+    /** This records the revision being read, and the byte and event counts at its start. */
     let current = { revision: 0, bytes: 0, fields: 0 };
     let firstMissing: typeof current | undefined;
     let next = slice.next;

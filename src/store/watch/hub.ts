@@ -13,12 +13,11 @@ interface WatchHubOptions {
   readonly store: Store;
   /** Cluster, member and term for the response headers; called again for each revision. */
   readonly identity: () => WatchIdentity;
-  /** --max-request-bytes: watchers that allow it get larger responses in fragments (from 512 KiB above it). */
+  /** The value of --max-request-bytes. Responses that exceed it by 512 KiB are fragmented if the watcher allows it. */
   readonly requestBytesMax: number;
   /**
-   * `catchUp` has work: some watcher is unsynced and can make progress. Not called again until `catchUp` has returned
-   * "idle". It should only schedule the work. Also called when a first stream is opened, which needs `tick` from then
-   * on.
+   * Called when `catchUp` has work to do, and not again until `catchUp` has returned "idle". The callback should only
+   * schedule that work. It is also called when the first stream opens, because `tick` is needed from then on.
    */
   readonly onLag: () => void;
   /** @default syncNotifyWatchersMax */
@@ -62,7 +61,7 @@ export class WatchHub {
   readonly #endedStreams = new Set<WatchStream>();
   #store: Store;
   #history: WatchHistory;
-  /** The last revision delivered; at the start, the store's. */
+  /** The last revision passed to `notify`, or the store's revision if there has been none yet. */
   #revision: number;
   #eventsSent = 0;
 
@@ -89,7 +88,7 @@ export class WatchHub {
     return this.#streams.size > 0;
   }
 
-  /** As in `metrics`, without an allocation. */
+  /** Equals `metrics.eventsSent`, but does not allocate an object. */
   get eventsSent(): number {
     return this.#eventsSent;
   }
@@ -139,7 +138,7 @@ export class WatchHub {
     }
     let notified = 0;
     for (const range of this.#rangesOf(changes)) {
-      // A sink may fail and remove its stream's watchers, and with them groups.
+      // The list is copied, because a failing sink may remove its watchers and their groups during the loop.
       for (const group of [...range.groups]) {
         const { size } = group.synced;
         if (size === 0) continue;
@@ -170,7 +169,7 @@ export class WatchHub {
     return touched;
   }
 
-  /** @param fields - undefined: see `#fieldsFor` */
+  /** @param fields - the encoded events, or undefined if the watchers must read this revision from the history */
   #broadcast(group: WatchGroup, fields: readonly Buffer[] | undefined): void {
     for (const watcher of group.synced) {
       const { state, stream } = watcher;
@@ -182,7 +181,7 @@ export class WatchHub {
     }
   }
 
-  /** The encoded events for a group. undefined: they are large, or previous key-values are not in memory. */
+  /** Encodes a group's events. Returns undefined if they are too large or a previous key-value is not in memory. */
   #fieldsFor(options: WatchOptions, events: readonly WatchEvent[]): readonly Buffer[] | undefined {
     const fields: Buffer[] = [];
     let bytes = 0;
@@ -256,7 +255,10 @@ export class WatchHub {
     return undefined;
   }
 
-  /** The stream sends nothing else meanwhile, so the watcher can move on to the next revision at once. */
+  /**
+   * Starts sending a large revision. The stream sends nothing else until that ends, so the caller can advance the
+   * watcher to the next revision at once.
+   */
   #sendLarge(watcher: Watcher, revision: number): void {
     const { stream, group, idField, allowsFragments } = watcher;
     const hasPrevious = group.options.prevKv && revision > this.#store.compactRevision;
@@ -301,8 +303,8 @@ export class WatchHub {
   }
 
   /**
-   * Marks watchers (by default all) as unsynced, so that they read the history from this revision on, or from their
-   * start revision.
+   * Marks watchers as unsynced, so that they read the history from `revision`, or from their start revision if that is
+   * later. With `span`, only the watchers whose range overlaps it are affected.
    */
   #lagAll(revision: number, span?: ChangedSpan): void {
     for (const group of this.#registry.ranges.groups()) {

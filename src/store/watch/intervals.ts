@@ -6,7 +6,7 @@ export interface Interval {
   readonly upper: string;
 }
 
-/** Greater than every key: keys have no char above \xff. */
+/** This string sorts after every key, because keys have no character above \xff. */
 export const aboveAllKeys = "\u0100";
 
 interface Node<I> {
@@ -14,7 +14,7 @@ interface Node<I> {
   readonly priority: number;
   left: Node<I> | undefined;
   right: Node<I> | undefined;
-  /** The largest `upper` of the interval and of all below. */
+  /** The largest `upper` in this node's subtree. It lets a search skip subtrees that end before the key. */
   largestUpper: string;
 }
 
@@ -98,7 +98,7 @@ function remove<I extends Interval>(tree: Tree<I>, interval: I): Tree<I> {
   if (tree === undefined) return undefined;
   if (tree.interval === interval) return join(tree.left, tree.right);
   const { left, right } = tree;
-  // Others with the same bounds may be on both sides.
+  // If the bounds are equal, the interval may be in either subtree.
   if (!isBefore(tree.interval, interval)) tree.left = remove(left, interval);
   if (!isBefore(interval, tree.interval)) tree.right = remove(right, interval);
   return updated(tree);

@@ -14,7 +14,7 @@ import { encodeField } from "./event.ts";
 import { gatheredBytesMax } from "./limits.ts";
 import { eventsResponse, fragmentFieldBytes, type WatchPieces } from "./response.ts";
 
-/** A whole response; or the length of one, which is then followed by its slices. */
+/** An output is either a complete response, or part of a streamed one, which is a "length" followed by "slice"s. */
 export type LargeOutput =
   | { readonly kind: "response"; readonly pieces: WatchPieces }
   | { readonly kind: "length"; readonly bytes: number }
@@ -36,7 +36,7 @@ interface LargeRevisionOptions {
 }
 
 export class LargeRevision {
-  /** The receiver loads pages through it, and must release it. */
+  /** The sink uses this hold to load pages, and must release it. */
   readonly held: HeldHistory;
   readonly #options: LargeRevisionOptions;
 
@@ -45,13 +45,13 @@ export class LargeRevision {
     this.#options = options;
   }
 
-  /** What `read` keeps in memory: gathered events, and the pages of one step with their encoded copy. */
+  /** Estimates the memory that `read` needs for buffered events, the pages of one step and their encoded copy. */
   get keptBytes(): number {
     const { fragmentBytes = gatheredBytesMax, hasPrevious } = this.#options;
     return fragmentBytes + (hasPrevious ? 4 : 2) * Math.max(heldStepBytes, this.held.largestPageBytes);
   }
 
-  /** @throws {CompactedError} if a compaction has stopped waiting for it */
+  /** @throws {CompactedError} if a compaction has revoked the hold because the client was too slow */
   read(): Reading<LargeOutput> {
     const { fragmentBytes } = this.#options;
     return fragmentBytes === undefined ? this.#readWhole() : this.#readFragments(fragmentBytes);
@@ -80,7 +80,10 @@ export class LargeRevision {
     if (events.length > 0) yield this.#respond(events, false);
   }
 
-  /** A message begins with its length, so the events of a long one are read twice. */
+  /**
+   * Produces one unfragmented response. A gRPC message begins with its length, so a long response needs one pass to
+   * measure the events and another to send them.
+   */
   *#readWhole(): Reading<LargeOutput> {
     const events: Buffer[] = [];
     let bytes = 0;
@@ -115,7 +118,8 @@ export class LargeRevision {
       yield { kind: "slice", bytes };
       if (leftBytes === 0) return;
     }
-    // A compaction at this revision that was already running has removed changes that the same revision superseded.
+    // The second pass found fewer bytes than the first. This happens if a compaction at this revision was already
+    // running, and has removed changes that were superseded within the revision.
     throw etcdError("Compacted");
   }
 
@@ -141,7 +145,7 @@ export class LargeRevision {
     }
   }
 
-  /** The previous key-values of the first changes, at least one. */
+  /** Reads the previous key-values for the first few changes, and for at least one. */
   *#readPrevious(changes: readonly Change[]): Reading<never, readonly (Payload | undefined)[]> {
     const { revision, hasPrevious } = this.#options;
     if (!hasPrevious) return changes.map(() => undefined);

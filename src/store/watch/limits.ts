@@ -4,18 +4,18 @@ import { assert } from "../../platform/base/index.ts";
 export const catchUpRevisionsMax = 1_000;
 
 /**
- * Such a step ends with the revision that reaches this many bytes, or a few thousand small changes. Previous key-values
- * count, and so do the pages that they are loaded with.
+ * A catch-up step ends with the revision that reaches this many bytes, which equals a few thousand small changes.
+ * Previous key-values count towards the limit, and so do the pages that must be loaded for them.
  */
 export const catchUpBytesMax = 1024 * 1024;
 
-/** A revision that goes on after this many bytes is large: it is not built whole, but sent as the client takes it. */
+/** A revision with further events after this many bytes is streamed at the client's pace (see `LargeRevision`). */
 export const wholeRevisionBytesMax: number = 2 * 1024 * 1024;
 
-/** If a watcher wants no more than this of a large revision, it is read only once. */
+/** A watcher's events from a large revision are buffered up to this size, which saves reading them twice. */
 export const gatheredBytesMax: number = 256 * 1024;
 
-/** Events with previous key-values that are kept for other watchers that lag as far. */
+/** The limit on encoded events with prev_kv that are cached for other watchers at the same revision. */
 export const sharedEventBytesMax: number = 8 * 1024 * 1024;
 
 /**
@@ -33,7 +33,7 @@ export const watcherBytes = 1024;
 /** Watchers on one stream; further create requests are rejected. etcd has no such limit. */
 export const watchersPerStreamMax = 100_000;
 
-/** A watcher that allows it gets larger responses in fragments: above the request limit plus gRPC's overhead (etcd). */
+/** As in etcd, the fragment size is the request size limit plus this allowance for gRPC's overhead. */
 export const fragmentOverheadBytes = 512 * 1024;
 
 assert(catchUpBytesMax >= 64 * 1024, "a step of catching up reads at least a page");

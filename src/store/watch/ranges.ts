@@ -52,7 +52,6 @@ export class WatchRanges {
     if (this.#intervals.size > 0) this.#intervals.collect(key, found);
   }
 
-  /** All groups. */
   *groups(): Iterable<WatchGroup> {
     for (const range of this.#singleKeys.values()) yield* range.groups;
     for (const ends of this.#byBounds.values()) {

@@ -8,11 +8,11 @@ const { NOPUT, NODELETE } = etcdserverpb.FilterType;
 /** A valid create request. */
 export interface WatchSpec {
   readonly kind: "watch";
-  /** 0: the stream assigns one. */
+  /** The watch ID that the client chose, or 0 if the stream should assign one. */
   readonly id: bigint;
   readonly key: Key;
   readonly end: RangeEnd;
-  /** 0: from the next revision on. */
+  /** The first revision to watch, or 0 to start with the next revision. */
   readonly startRevision: number;
   readonly options: WatchOptions;
   readonly allowsFragments: boolean;

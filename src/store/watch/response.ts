@@ -82,8 +82,8 @@ export function eventsResponse(response: EventsResponse): WatchPieces {
 }
 
 /**
- * The same events in several responses, each below `bytesMax` or with a single event; all but the last are marked as
- * fragments. Just one response if it is small enough.
+ * Splits the events into responses that are each below `bytesMax` or have a single event. All but the last are marked
+ * as fragments.
  */
 export function fragmentedResponses(response: Omit<EventsResponse, "isFragment">, bytesMax: number): WatchPieces[] {
   const { headerField, idField, events } = response;

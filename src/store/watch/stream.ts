@@ -14,14 +14,17 @@ import type { WatcherRegistry } from "./watcher-registry.ts";
  * stream has drained.
  */
 export interface WatchSink {
-  /** Counts the watchers. The caller of `create` has checked that there is room for `sizeOfWatcher`. */
+  /** Accounts for the watchers' memory. The caller of `create` must check that there is room for `sizeOfWatcher`. */
   readonly memory?: Pick<Reservation, "charge" | "shrink"> | undefined;
-  /** Asked before events are sent. After false, the hub waits for `WatchStream.drained`. @default always true */
+  /**
+   * Called before events are sent. If it returns false, the hub waits for `WatchStream.drained`.
+   * @default always true
+   */
   hasRoomFor?(bytes: number): boolean;
   send(response: WatchPieces): boolean;
   /**
-   * Sends a revision at the client's pace, and calls `WatchStream.drained` after all of it and not before. It must not
-   * read requests meanwhile. If that fails, it must close the stream.
+   * Sends a revision at the client's pace. The sink must neither read requests nor call `WatchStream.drained` until all
+   * of it is sent, and must then call `drained`. If sending fails, the sink must close the stream.
    */
   sendLarge(large: LargeRevision): void;
 }
@@ -32,7 +35,7 @@ export interface WatchHost {
   readonly registry: WatcherRegistry;
   /** All synced watchers have their events up to this revision. */
   currentRevision(): number;
-  /** Starts a watcher whose created response has been sent: with all events from its first revision on. */
+  /** Starts delivering events to a watcher, after its created response has been sent. */
   start(watcher: Watcher): void;
   /** The stream is closed. Its watchers are to be removed in steps, with `removeSome`. */
   ended(stream: WatchStream): void;
@@ -51,7 +54,7 @@ export class WatchStream implements WatcherStream {
   #isFull = false;
   #isClosed = false;
   #isProgressWanted = false;
-  /** Watchers that want progress notifications. */
+  /** The number of watchers that have requested progress notifications. */
   #notified = 0;
   #progressDueMs: number | undefined;
 
@@ -211,7 +214,7 @@ export class WatchStream implements WatcherStream {
     if (!this.#sink.send(response)) this.#isFull = true;
   }
 
-  /** The sink accepts events again. */
+  /** The sink calls this when it can accept events again. It resumes the parked watchers. */
   drained(): void {
     if (!this.#isFull || this.#isClosed) return;
     this.#isFull = false;
@@ -219,7 +222,7 @@ export class WatchStream implements WatcherStream {
     this.sendPendingProgress();
   }
 
-  /** The call has ended: nothing is sent any more. */
+  /** Stops sending events and starts removing the watchers. Call it when the RPC has ended. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

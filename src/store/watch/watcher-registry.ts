@@ -36,7 +36,7 @@ export class WatcherRegistry {
     return this.#synced;
   }
 
-  /** The group of a new watcher. It gets no events before `sync` or `lag`. */
+  /** Registers a new watcher and returns its group. The watcher gets no events until `sync` or `lag` is called. */
   join(key: Key, end: RangeEnd, options: WatchOptions): WatchGroup {
     this.#size++;
     return this.ranges.join(key, end, options);
@@ -50,7 +50,9 @@ export class WatcherRegistry {
     this.ranges.leave(watcher.group);
   }
 
-  /** From `fromRevision` on the watcher gets events as they are made; all earlier ones have been sent. */
+  /**
+   * Marks a watcher as synced, so that it gets events from `fromRevision` on as they occur. It must have no backlog.
+   */
   sync(watcher: Watcher, fromRevision: number): void {
     watcher.state = { kind: "synced", fromRevision };
     watcher.group.synced.add(watcher);
@@ -72,7 +74,7 @@ export class WatcherRegistry {
     else this.#queue(watcher);
   }
 
-  /** Like `lag`, for all synced watchers of a group. There may be a hundred thousand. */
+  /** Like `lag` for all synced watchers of a group. There may be very many, so `requeueBatch` updates them in steps. */
   lagGroup(group: WatchGroup, nextRevision: number): void {
     if (group.synced.size === 0) return;
     this.#synced -= group.synced.size;
@@ -112,7 +114,7 @@ export class WatcherRegistry {
     this.#onLag();
   }
 
-  /** The stream's client accepts events again. */
+  /** Queues the parked watchers of a stream whose client accepts events again. */
   resume({ parked }: WatcherStream): void {
     for (const watcher of parked) this.#queue(watcher);
     parked.clear();

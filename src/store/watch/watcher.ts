@@ -31,7 +31,6 @@ export class WatchGroup {
   }
 }
 
-/** A watched range. */
 export class WatchRange implements Interval {
   readonly key: Key;
   readonly end: RangeEnd;
@@ -83,19 +82,19 @@ export type WatcherState =
 
 /** A watcher's connection to its client. */
 export interface WatcherStream {
-  /** The client accepts no events now: watchers with pending events become unsynced. */
+  /** Whether the client cannot accept events at the moment. Watchers with new events then become unsynced. */
   readonly isFull: boolean;
   /** Lagging watchers that wait for the client. Only the registry changes it. */
   readonly parked: Set<Watcher>;
-  /** Only while not full. False if there is no memory for these events: the stream is then full. */
+  /** Whether there is memory for these events. If not, the stream becomes full. It must not be full already. */
   admits(events: readonly Buffer[]): boolean;
-  /** Only while not full. */
+  /** Sends a response with events. The caller must check `admits` first. */
   sendEvents(response: WatchPieces): void;
-  /** Only while not full. The stream is then full until all of it is sent. */
+  /** Starts sending a large revision. The stream must not be full, and is then full until the revision is sent. */
   sendLarge(large: LargeRevision): void;
   /** Cancels a watcher whose next event is compacted. */
   cancelCompacted(watcher: Watcher, compactRevision: number): void;
-  /** A watcher has caught up: a progress response may be due. */
+  /** Sends the response to a pending progress request if all of the stream's watchers have caught up. */
   sendPendingProgress(): void;
 }
 
@@ -105,11 +104,11 @@ export interface Watcher {
   readonly idField: Buffer;
   readonly stream: WatcherStream;
   readonly group: WatchGroup;
-  /** As requested, 0 for the next revision. No progress is reported below it. */
+  /** The requested start revision, or 0 for the next one. No progress is reported until the store reaches it. */
   readonly startRevision: number;
   readonly allowsFragments: boolean;
   readonly progressNotify: boolean;
   state: WatcherState;
-  /** Nothing was sent since progress was last due. */
+  /** Whether the watcher has had no events in the current progress interval, and so needs a progress notification. */
   isQuiet: boolean;
 }

@@ -11,7 +11,7 @@ export interface BoltSource {
 /** Reads a source in large aligned blocks and caches the last used ones: neighbouring pages need only one read. */
 export class Blocks {
   readonly #source: BoltSource;
-  /** By block number; the least recently used comes first. */
+  /** The cached blocks by block number, with the least recently used one first. */
   readonly #blocks = new Map<number, Buffer>();
 
   constructor(source: BoltSource) {

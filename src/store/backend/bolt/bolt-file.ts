@@ -15,7 +15,7 @@ import { findInTree, lastInTree, treeLeaves } from "./tree.ts";
  */
 export class BoltFile {
   readonly pageBytes: number;
-  /** Size up to its last page; the file may be longer. */
+  /** The size of all pages that the meta page counts. The file may be longer. */
   readonly usedBytes: number;
   readonly #pages: Pages;
   readonly #meta: Meta;
@@ -27,7 +27,7 @@ export class BoltFile {
     this.#meta = meta;
   }
 
-  /** In byte order. Names are read as UTF-8. */
+  /** Returns the bucket names in byte order, decoded as UTF-8. */
   async bucketNames(): Promise<string[]> {
     const names: string[] = [];
     for await (const elements of treeLeaves(this.#pages, await this.#rootPage())) {
@@ -115,8 +115,8 @@ export async function openBolt(source: BoltSource): Promise<BoltFile> {
 }
 
 /**
- * The position of the second meta page depends on the page size, which only a meta page contains: so all sizes are
- * tried.
+ * Returns the valid meta page with the higher transaction ID. The offset of the second meta page is the page size, so
+ * if the first one is invalid, every possible page size is tried.
  */
 async function newestMeta(blocks: Blocks): Promise<Meta> {
   const first = await metaAt(blocks, 0);

@@ -65,7 +65,7 @@ export class BranchLevels {
     if (level.children.length === level.fitting + childrenMin) this.#writePage(depth, level.fitting);
   }
 
-  /** Adds new children to the page's size as long as everything before them fitted. */
+  /** Extends `fitting` over the following children until the page is full. */
   #fit(level: Level): void {
     for (const child of level.children.slice(level.fitting)) {
       const bytes = level.fittingBytes + elementBytes + child.key.length;

@@ -9,7 +9,7 @@ export interface BoltBucket {
    * must return the same every time. The bytes of a chunk must not change until the next one is requested.
    */
   pairs(): AsyncIterable<readonly BoltPair[]>;
-  /** A cheaper alternative for planning, if available: key length and value length of each record in turn. */
+  /** Yields alternating key and value lengths. If present, planning uses this because it is cheaper than `pairs`. */
   sizes?(): AsyncIterable<Uint32Array>;
 }
 

@@ -6,7 +6,7 @@
  */
 export type BoltErrorCode = "corrupt" | "unsupported" | "limit" | "source" | "no-bucket";
 
-/** A bbolt file cannot be read, or not be written from the given records. Says what, where, and what is allowed. */
+/** A bbolt file cannot be read, or cannot be written from the given records. */
 export class BoltError extends Error {
   override readonly name = "BoltError";
   readonly code: BoltErrorCode;

@@ -1,4 +1,4 @@
-// bbolt files (etcd's `db`), written as a stream and read from anywhere.
+// This module reads bbolt files (etcd's `db`) by random access, and writes them as a stream.
 
 export { type BoltFile, openBolt } from "./bolt-file.ts";
 export type { BoltBucket, BoltPair } from "./bucket.ts";

@@ -9,7 +9,7 @@ export class LeafFill {
   readonly #pageBytes: number;
   #records = 0;
   #bytes = pageHeaderBytes;
-  /** Records that fit below this size are always added: the end of the last page begun. */
+  /** The total size of the pages that the leaf occupies so far. A record that fits in them is always added. */
   #roomBytes: number;
 
   constructor(pageBytes: number) {

@@ -11,7 +11,7 @@ export const pageBytesDefault = 4096;
 export const keyBytesMax = 32_768;
 export const valueBytesMax = 2 ** 31 - 2;
 
-/** The largest pages written: a leaf must not have more records than a page can count. */
+/** Written pages are limited to this size, so that a leaf's record count fits in the header's 16-bit field. */
 export const writtenPageBytesMax = 65_536;
 
 /** A leaf of large records may grow to this many pages if that wastes less space. */
@@ -29,12 +29,13 @@ export const recordsPerClockCheck = 1024;
 /** How long planning and writing hold the event loop unless the caller says otherwise. */
 export const sliceMsDefault = 4;
 
-/** Size of a read, and how much of a file is cached. */
+/** A file is read in blocks of `blockBytes`, and up to `blocksMax` of them are cached. */
 export const blockBytes = 1024 * 1024;
 export const blocksMax = 8;
 
 /**
- * The largest page including overflow that is read: bbolt puts at most four large values into one, etcd's are 1.5 MiB.
+ * The size limit for reading a page with its overflow. It is ample, because bbolt puts at most four large values in a
+ * page, and etcd limits a value to 1.5 MiB by default.
  */
 export const pageRunBytesMax = 512 * 1024 * 1024;
 

@@ -7,7 +7,7 @@ import type { Meta } from "./meta.ts";
 
 /** A page with part of a tree, including its overflow. */
 export interface BoltPage {
-  /** `page 7`, or the position of an inline page in a value: for messages. */
+  /** Describes the page's location in error messages, such as `page 7`, or `bucket meta` for an inline page. */
   readonly place: string;
   readonly kind: "branch" | "leaf";
   readonly count: number;
@@ -29,7 +29,7 @@ export class Pages {
     this.#meta = meta;
   }
 
-  /** @param from What refers to the page: for messages. */
+  /** @param from Describes the referring page or bucket in error messages. */
   async read(id: number, from: string): Promise<BoltPage> {
     const { pageBytes, pageCount } = this.#meta;
     if (id < 2 || id >= pageCount) {
@@ -57,7 +57,7 @@ export class Pages {
   }
 }
 
-/** The leaf in a small bucket's value: bbolt leaves its page number at 0. */
+/** Parses the leaf that bbolt stores inline in a small bucket's value. Its page ID is 0 and is not checked. */
 export function inlinePage(bytes: Buffer, place: string): BoltPage {
   if (bytes.length < pageHeaderBytes) {
     throw corrupt(place, `${bytes.length} bytes, a page has ${pageHeaderBytes} or more`);
@@ -94,7 +94,7 @@ export interface BranchElement {
   readonly pageId: number;
 }
 
-/** Checked to lie within the page and to come in key order. */
+/** Parses a leaf's elements, and checks that they lie within the page and are in key order. */
 export function leafElements({ bytes, count, place }: BoltPage): LeafElement[] {
   const elements: LeafElement[] = [];
   let last: Buffer | undefined;
@@ -113,7 +113,7 @@ export function leafElements({ bytes, count, place }: BoltPage): LeafElement[] {
   return elements;
 }
 
-/** At least one; checked to lie within the page and to come in key order. */
+/** Parses a branch's elements, and checks that there are some, that they lie within the page and are in key order. */
 export function branchElements({ bytes, count, place }: BoltPage): BranchElement[] {
   if (count === 0) throw corrupt(place, "no elements, a branch has one or more");
   const elements: BranchElement[] = [];

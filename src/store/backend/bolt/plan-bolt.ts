@@ -35,7 +35,7 @@ interface Plan {
   readonly pageBytes: number;
   readonly clock: Clock;
   readonly sliceMs: number;
-  /** The buckets in name order, then the root, which has them as records. */
+  /** One tree per bucket in the caller's order, followed by the root tree, whose records are the buckets. */
   readonly trees: readonly PlannedTree[];
   readonly rootPage: number;
   readonly pageCount: number;

@@ -4,7 +4,7 @@ import { type BoltBucket, type BoltPair, checkRecordSizes } from "./bucket.ts";
 import { LeafFill } from "./leaf-fill.ts";
 import { keyBytesMax, recordsPerClockCheck } from "./limits.ts";
 
-/** Planning only keeps the length of a leaf's first key. */
+/** Planning needs only the length of a leaf's first key, so a slice of this buffer stands in for the key. */
 const placeholderKey = Buffer.alloc(keyBytesMax);
 const clockCheckMask = recordsPerClockCheck - 1;
 

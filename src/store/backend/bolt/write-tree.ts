@@ -71,7 +71,7 @@ class TreeWriter {
     return endsLeaf;
   }
 
-  /** Copies the records of the unfinished leaf. They may be copies already: two buffers are used alternately. */
+  /** Copies the records of the unfinished leaf. Two buffers alternate, because the source may be the previous copy. */
   copyPendingRecords(): void {
     const bytes = this.#leaf.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     const [memory, other] = this.#kept;

@@ -65,7 +65,7 @@ function fragmentAt(file: Buffer, at: number): Fragment | undefined {
   return { type, data: file.subarray(start, end), end };
 }
 
-/** Masks a checksum of data that may contain checksums: rotated, plus a constant. */
+/** Computes LevelDB's masked CRC-32C. It is rotated and offset because the data may itself contain checksums. */
 export function maskedCrc(bytes: Buffer, start: number, end: number): number {
   const crc = crc32c(0, bytes, start, end);
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;

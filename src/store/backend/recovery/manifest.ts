@@ -13,7 +13,7 @@ const newFileTag = 7;
 const previousLogTag = 9;
 
 export interface Manifest {
-  /** Logs with lower numbers are in the tables, except `previousLog`, if there is one. */
+  /** Logs with a lower number have been converted to tables, except the one that `previousLog` names. */
   readonly logNumber: number;
   readonly previousLog: number;
   /** Numbers of the tables that belong to the database. */
@@ -25,16 +25,16 @@ export interface Manifest {
 interface Edit {
   /** Numeric fields by tag. */
   readonly numbers: ReadonlyMap<number, number>;
-  /** Numbers of tables. One that moves to another level is both removed and added. */
+  /** The numbers of the removed and the added tables. A table that moves to another level is in both lists. */
   readonly removed: readonly number[];
   readonly added: readonly number[];
   readonly end: number;
 }
 
 /**
- * undefined if the file cannot be a database's manifest: it was not written completely, or it is damaged.
- * @param isThere whether the table with this number exists. A table gets its name before the edit that adds it is
- * synced.
+ * Parses a manifest. Returns undefined if the file is incomplete or damaged.
+ * @param isThere reports whether a table exists. A table's directory entry is durable before the edit that adds it is
+ * synced, so a last edit with a missing table was never synced and is dropped.
  */
 export function readManifest(file: Buffer, isThere: (table: number) => boolean): Manifest | undefined {
   const edits: Edit[] = [];
@@ -43,7 +43,8 @@ export function readManifest(file: Buffer, isThere: (table: number) => boolean):
     if (edit === undefined) return undefined;
     edits.push({ ...edit, end });
   }
-  // Edits are written and synced one at a time: an invalid one with another after it is damage, and hides tables.
+  // Edits are synced one at a time, so a crash can tear only the last one. A valid record after an invalid one
+  // therefore means damage, and ignoring it would lose tables.
   if (hasRecordsAfter(file, edits.at(-1)?.end ?? 0)) return undefined;
   if (edits.at(-1)?.added.every(isThere) === false) edits.pop();
   const found = new Map(edits.flatMap(({ numbers }) => [...numbers]));

@@ -10,11 +10,11 @@ import { isContent, isTable } from "../database-files.ts";
 import { readRecords } from "./log-records.ts";
 import { type Manifest, readManifest } from "./manifest.ts";
 
-/** Sequence number of its first change, u64; number of changes, u32; little-endian. */
+/** A LevelDB batch starts with its first sequence number (u64) and its number of changes (u32), little-endian. */
 const batchHeadBytes = 12;
 
 interface RepairResult {
-  /** Bytes of logs that LevelDB would have read. */
+  /** The number of bytes that were truncated from LevelDB's logs. */
   readonly droppedBytes: number;
 }
 
@@ -33,7 +33,8 @@ export async function repairDatabase(disk: Disk, path: string, { wasComplete = f
   const names = (await disk.readDirectory(path)).map(({ name }) => name).filter(isContent);
   const manifest = await chooseManifest(disk, path, names);
   if (manifest !== undefined) return cutLogs(disk, path, liveLogs(names, manifest));
-  // LevelDB would create a new database and remove the tables, or report a missing file instead of damage.
+  // The damage is reported here, because LevelDB would either create a new database and delete the tables, or only
+  // report a missing file.
   if (
     (wasComplete && names.length > 0) ||
     names.some(isTable) ||
@@ -45,7 +46,7 @@ export async function repairDatabase(disk: Disk, path: string, { wasComplete = f
   return { droppedBytes: 0 };
 }
 
-/** No crash leaves a CURRENT with any other content. */
+/** Whether CURRENT contains the name of a manifest. A crash cannot leave other content, so that would be damage. */
 async function namesManifest(disk: Disk, path: string): Promise<boolean> {
   return /^MANIFEST-\d+\n$/.test((await disk.readFile(`${path}/CURRENT`)).toString("latin1"));
 }
@@ -63,8 +64,8 @@ async function removeIncomplete(disk: Disk, path: string, names: readonly string
 }
 
 /**
- * The newest complete manifest is used, whatever CURRENT names: it was synced, with the names of its tables, before
- * CURRENT was renamed, and files that older ones name may be removed already.
+ * Chooses the newest complete manifest, even if CURRENT names an older one. LevelDB syncs a manifest and its tables
+ * before it renames CURRENT, and may already have removed files that older manifests list.
  */
 async function chooseManifest(disk: Disk, path: string, names: readonly string[]): Promise<Manifest | undefined> {
   const manifests = numbered(names, /^MANIFEST-(\d+)$/).reverse();
@@ -124,7 +125,7 @@ class ContiguousBatches {
   /** Sequence number expected for the next batch; undefined before the first one. */
   next: bigint | undefined;
 
-  /** Returns where the batches of a log without a gap end. */
+  /** Reads batches while their sequence numbers are contiguous, and returns the offset after the last of them. */
   read(log: Buffer): number {
     let end = 0;
     for (const record of readRecords(log)) {

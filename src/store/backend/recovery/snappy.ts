@@ -9,7 +9,7 @@ import { Varints } from "./varints.ts";
 
 const inlineSizesMax = 59;
 
-/** The input must be valid: its checksum is verified first. */
+/** Decompresses a block without validating it, so the caller must verify its checksum first. */
 export function decompress(input: Buffer): Buffer {
   const head = new Varints(input);
   const output = Buffer.alloc(head.next());
@@ -29,7 +29,7 @@ export function decompress(input: Buffer): Buffer {
     }
     const length = kind === 1 ? 4 + (size & 7) : 1 + size;
     const distance = kind === 1 ? ((size >> 3) << 8) + read(1) : read(kind === 2 ? 2 : 4);
-    // The source may overlap the destination, which repeats it.
+    // Copy byte by byte, because a source that overlaps the destination encodes a repeating pattern.
     for (const last = end + length; end < last; end++) output[end] = output[end - distance]!;
   }
   return output;

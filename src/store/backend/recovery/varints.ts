@@ -1,14 +1,14 @@
 /** Reads LevelDB's numbers in order: 7 bits per byte, the lowest first. The top bit says that another byte follows. */
 export class Varints {
   readonly #bytes: Buffer;
-  /** Offset of the next byte. It is NaN after skipping a length that the bytes end in. */
+  /** The offset of the next byte. It becomes NaN if `skipText` finds a truncated length. */
   at = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
   }
 
-  /** NaN if the bytes end first. */
+  /** Returns the next varint, or NaN if it is truncated. */
   next(): number {
     let value = 0;
     for (let factor = 1; this.at < this.#bytes.length; factor *= 128) {
@@ -19,7 +19,7 @@ export class Varints {
     return Number.NaN;
   }
 
-  /** Skips a length, and that many bytes. */
+  /** Skips a length-prefixed string. */
   skipText(): void {
     const length = this.next();
     this.at += length;

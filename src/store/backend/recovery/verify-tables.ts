@@ -42,7 +42,7 @@ export async function verifyTables(disk: ReadOnlyDisk, path: string): Promise<vo
     if (!manifest?.tables.has(number)) continue;
     const offset = await disk.readFile(`${path}/${name}`).then(findDamage, (error: NodeJS.ErrnoException) => {
       if (!isUnreadable(error)) throw error;
-      // An open database removes the tables that it has merged.
+      // A missing table is not damage, because an open database removes tables after merging them.
       return error.code === "ENOENT" ? undefined : 0;
     });
     if (offset !== undefined) throw new BackendError("corrupt", `${path}/${name} is damaged at offset ${offset}`);

@@ -2,13 +2,13 @@
 export class Bitmap {
   #bytes: Buffer;
 
-  /** @param bytes copied */
+  /** @param bytes the initial content, which is copied */
   constructor(bytes: Uint8Array = new Uint8Array(0)) {
     this.#bytes = Buffer.alloc(bytes.length);
     this.#bytes.set(bytes);
   }
 
-  /** A view, which changes with the set. */
+  /** The bitmap's own buffer. Copy it to keep a state that later changes do not affect. */
   get bytes(): Buffer {
     return this.#bytes;
   }
@@ -18,7 +18,7 @@ export class Bitmap {
     return at < this.#bytes.length && (this.#bytes[at]! & (1 << (ordinal & 7))) !== 0;
   }
 
-  /** @param capacity number of ordinals to make room for, if there is none for this one */
+  /** @param capacity the number of ordinals that the bitmap grows to if it is too small for `ordinal` */
   add(ordinal: number, capacity: number): void {
     const at = ordinal >>> 3;
     if (at >= this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], (capacity + 7) >>> 3);

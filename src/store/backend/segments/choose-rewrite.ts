@@ -1,6 +1,6 @@
 // Decides which segments garbage collection rewrites next.
 
-/** What the choice depends on. */
+/** The statistics of a segment that decide whether it is rewritten. */
 export interface SegmentUse {
   readonly liveBytes: number;
   readonly liveRecords: number;
@@ -40,7 +40,7 @@ export function chooseRewrite<Segment extends SegmentUse>(
   if (dead !== undefined) return [dead];
   const isWasteful =
     garbageShare(segments) > garbageShareMax && sum(segments, "deadBytes") >= garbageSegmentsMin * policy.segmentBytes;
-  // A start reads the values of an unsealed segment, which an earlier process has left.
+  // An unsealed segment from an earlier process is rewritten too, because every start has to read all of it.
   const chosen = isWasteful
     ? segments.reduce((worst, segment) => (garbageShare([segment]) > garbageShare([worst]) ? segment : worst))
     : idle.find(({ isSealed }) => !isSealed);

@@ -21,7 +21,7 @@ export function directoryBytes({ records, blocks }: DirectorySize): number {
   return records * recordBytes + blocks * blockBytes;
 }
 
-/** A record's ordinal is its position in the segment, from 0. */
+/** Locates the records and blocks of one segment. A record's ordinal is its zero-based position in the segment. */
 export class SegmentDirectory implements DirectorySize {
   records = 0;
   blocks = 0;
@@ -31,7 +31,7 @@ export class SegmentDirectory implements DirectorySize {
   #blockFirsts = new Uint32Array(0);
   #blockCrcs = new Uint32Array(0);
 
-  /** @param bytes from `encode`, with memory of their own, which the directory keeps */
+  /** @param bytes the output of `encode`. It must start at offset 0 of its ArrayBuffer, which the directory keeps. */
   static decode(bytes: Buffer, { records, blocks }: DirectorySize): SegmentDirectory {
     const directory = new SegmentDirectory();
     const memory = bytes.buffer as ArrayBuffer;

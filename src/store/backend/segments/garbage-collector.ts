@@ -14,7 +14,7 @@ const urgentGarbageShare = 1;
 
 interface CollectorDeps {
   readonly log: SegmentLog;
-  /** Without it, rewrites do not pause. */
+  /** Without a clock, rewrites run without pauses. */
   readonly clock: Clock | undefined;
   readonly logger: Pick<Logger, "warn"> | undefined;
   /** Resolves when the current list of segments is durable. */
@@ -43,17 +43,17 @@ export class GarbageCollector {
       this.#isQueued = false;
       return this.#rewriteWhile(() => chooseRewrite(this.#deps.log.segments, this.#policy));
     });
-    // Nothing is lost, and the next compaction tries again.
+    // A failed rewrite is only logged, because it loses no data and the next compaction triggers another attempt.
     collecting.catch((error: unknown) => {
       if (!this.#isStopped) this.#deps.logger?.warn("failed to rewrite a segment", { error: String(error) });
     });
   }
 
-  /** Resolves when no file has a record that was removed before the call, or that a crash has lost. */
+  /** Resolves when no file contains records that were removed before the call or left uncommitted by a crash. */
   collectAll(): Promise<void> {
     const { log, commit } = this.#deps;
     return this.runExclusively(async () => {
-      // The file of an earlier process may end with the records of a lost batch.
+      // An unsealed file from an earlier process may end with records whose batch was never committed.
       const isLeftover = (segment: Segment): boolean => !segment.isSealed && segment !== log.active;
       const due = new Set(log.segments.filter((segment) => segment.deadRecords > 0 || isLeftover(segment)));
       await this.#rewriteWhile(() => {
@@ -66,7 +66,7 @@ export class GarbageCollector {
     });
   }
 
-  /** Runs `work` after the rewrites that are in progress, which no longer pause, and before any other. */
+  /** Runs `work` while no rewrite is running. Rewrites that are ahead of it skip their pauses to shorten the wait. */
   async runExclusively<Result>(work: () => Promise<Result>): Promise<Result> {
     this.#waiting++;
     this.#slicer?.skipSleeps();
@@ -105,25 +105,26 @@ export class GarbageCollector {
     let isReplaced = false;
     try {
       const successor = segments.some(({ liveRecords }) => liveRecords > 0) ? await this.#copy(view) : undefined;
-      // Compaction has continued during the copy. Nothing may be awaited between this and the replacement.
+      // Carry over the removals that compaction made during the copy. Nothing may be awaited between this and the
+      // replacement, or further removals would be lost.
       for (const [main, sub] of view.removedSince()) successor!.remove(successor!.directory.find(main, sub));
       isReplaced = true;
       await log.replace(segments, successor);
     } finally {
       await view.close();
-      // The list has changed even if the observer has failed.
+      // `replace` changes the list of segments even if its observer throws, so the old files must still be removed.
       if (isReplaced) await this.#removeReplaced(segments);
     }
   }
 
   async #removeReplaced(segments: readonly Segment[]): Promise<void> {
-    // Until the new list is durable, a crash would bring back one that names the old files.
+    // Commit first, because otherwise a crash could restore a list of segments that names the removed files.
     await this.#deps.commit();
     for (const { file } of segments) await file.release();
     for (const { file } of segments) await file.remove();
   }
 
-  /** A sealed, durable segment with the view's records. If that fails, its file is removed. */
+  /** Copies the view's records to a new segment, and seals and syncs it. On failure, the new file is removed. */
   async #copy(view: HistoryView): Promise<Segment> {
     const { log } = this.#deps;
     const successor = log.createSegment();
@@ -148,7 +149,7 @@ export class GarbageCollector {
       return successor;
     } catch (error) {
       await file.release();
-      // If this fails as well, the next start removes it.
+      // If the removal fails as well, the next start removes the file.
       await file.remove().catch(() => undefined);
       throw error;
     }
@@ -159,10 +160,10 @@ export class GarbageCollector {
   }
 }
 
-/** Chunks of this size are cut into blocks, of which only the last one is small. */
+/** Records are joined to this size before they are cut into blocks, because each chunk ends with a partial block. */
 const joinedBytes = 128 << 10;
 
-/** Joins the few survivors of many chunks, and frees the chunks. Each result has memory of its own. */
+/** Joins small chunks of live records into larger ones, each with its own ArrayBuffer, and frees the inputs. */
 async function* joinSmall(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
   let joined = Buffer.alloc(0);
   let filled = 0;

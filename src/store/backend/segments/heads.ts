@@ -60,7 +60,10 @@ export class HeadWriter {
   }
 }
 
-/** Every field of a KeyValue has a tag of one byte and a varint. For the key and the value, that is their length. */
+/**
+ * Returns the offset after a KeyValue field. Every field starts with a one-byte tag and a varint. For the key and the
+ * value, the varint is the length of the bytes that follow.
+ */
 function fieldEnd(bytes: Buffer, tagAt: number, end: number): number {
   let at = tagAt + 1;
   let number = 0;

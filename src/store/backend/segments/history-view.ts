@@ -6,7 +6,7 @@ import { type Segment, scanBytes } from "./segment.ts";
 interface ViewedSegment {
   readonly segment: Segment;
   readonly directory: SegmentDirectory;
-  /** These four are as they were when the view was created. */
+  /** The next four fields are copied when the view is created, because the segment may change later. */
   readonly records: number;
   readonly blocks: number;
   readonly fileBytes: number;
@@ -60,14 +60,14 @@ export class HistoryView {
     }
   }
 
-  /** The segments as files for another member. Closing them closes the view. */
+  /** Exposes the segments as files to send to another member. Closing the result also closes the view. */
   asFiles(): SharedFiles {
     const byName = new Map(this.#viewed.map(({ segment }) => [segment.file.name, segment]));
     return {
       files: this.#viewed.map(({ segment, fileBytes }) => ({ name: segment.file.name, sizeBytes: fileBytes })),
       open: async (name) => {
         const segment = byName.get(name)!;
-        // The receiver reads no values, and would notice damage only when a client asks for them.
+        // The sender verifies the segment, because the receiver would notice a damaged value only when it is read.
         await segment.verify();
         const read = (into: Buffer, position: number) => segment.file.read(into, position).then(() => into.length);
         return { read, close: () => Promise.resolve() };
@@ -89,7 +89,7 @@ function hasLiveRecord({ directory, records, dead }: ViewedSegment, block: numbe
   return false;
 }
 
-/** Moves the live records of the blocks from `first` on and before `end` to the beginning of their bytes. */
+/** Moves the live records of the blocks [first, end) to the start of `bytes`, and returns that part. */
 function keepLive(
   bytes: Buffer,
   { viewed, first, end }: { readonly viewed: ViewedSegment; readonly first: number; readonly end: number },

@@ -34,7 +34,7 @@ export function writeRecordHeader(
   writeUint32(into, record.length, at + 13);
 }
 
-// These read the record at an offset field by field, to avoid an object.
+// The following functions each read one field of the record at `offset`, so that no object is allocated.
 
 export function recordMain(bytes: Buffer, offset: number): number {
   return readUint32(bytes, offset) * 0x1_0000_0000 + readUint32(bytes, offset + 4);
@@ -57,7 +57,10 @@ export function recordEnd(bytes: Buffer, offset: number): number {
   return offset + recordHeaderBytes + readUint32(bytes, offset + 13);
 }
 
-/** Why the bytes are not whole records in order after `previous`; or else the revision of the last one. */
+/**
+ * Checks that the bytes are whole records with increasing revisions after `previous`. Returns the last revision, or a
+ * string that describes the problem.
+ */
 export function checkRecords(bytes: Buffer, previous: Revision): Revision | string {
   let { main, sub } = previous;
   for (let offset = 0; offset < bytes.length; ) {

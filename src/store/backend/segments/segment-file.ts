@@ -4,13 +4,13 @@ import { BackendError } from "../backend-error.ts";
 /** Appended pieces are joined into writes of this size. */
 const writeBytes = 1 << 20;
 
-/** What the files of one database share. */
+/** The dependencies that all segment files of one database share. */
 export interface SegmentHost {
   readonly disk: Disk;
   readonly dir: string;
   /** @throws {BackendError} once the database is closed or replaced */
   assertReadable(): void;
-  /** A read has found damage. */
+  /** Called when a read finds damage. */
   onDamage(error: BackendError): void;
 }
 
@@ -18,7 +18,7 @@ function formatSegmentName(number: number): string {
   return `${`${number}`.padStart(6, "0")}.seg`;
 }
 
-/** undefined if it is not the name of a segment. */
+/** Returns the segment's number, or undefined if the name is not that of a segment file. */
 export function parseSegmentName(name: string): number | undefined {
   const number = Number(/^(\d{6,10})\.seg$/.exec(name)?.[1]);
   return formatSegmentName(number) === name ? number : undefined;
@@ -75,8 +75,8 @@ export class SegmentFile {
   }
 
   /**
-   * Makes the file durable up to an earlier `byteLength`, with its name. Only one call may be in progress. After a full
-   * disk it can be called again, and then writes the same bytes again.
+   * Makes the file and its directory entry durable up to `byteLength`, which must be the end of an append. Calls must
+   * not overlap. After a full disk the call can be repeated, and then writes the same bytes again.
    */
   async writeUpTo(byteLength: number): Promise<void> {
     if (byteLength <= this.#durableBytes) return;
@@ -123,7 +123,7 @@ export class SegmentFile {
     } catch (cause) {
       this.#host.assertReadable();
       const reason = (cause as Error).message;
-      // An error may be transient, so a request only fails. The scrubber finds a sector that stays unreadable.
+      // An I/O error may be transient, so it only fails the request. It counts as damage if the scrubber hits it.
       if (source && isUnreadable(cause)) throw this.damaged(`it cannot be read at offset ${position}: ${reason}`);
       throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}: ${reason}`, { cause });
     }
@@ -142,17 +142,17 @@ export class SegmentFile {
     this.#references++;
   }
 
-  /** The creator holds the first reference. */
+  /** Drops a reference, and closes the file if it was the last. The file's creator holds the first reference. */
   async release(): Promise<void> {
     if (--this.#references === 0) await this.close();
   }
 
-  /** Closes it whoever has retained it. */
+  /** Closes the file even if it is still retained. */
   async close(): Promise<void> {
     const file = this.#file;
     this.#references = 0;
     this.#file = undefined;
-    // Everything that counts was synced, so an error loses nothing.
+    // All committed bytes have been synced, so an error on close loses nothing.
     await file?.close().catch(() => undefined);
   }
 

@@ -6,37 +6,40 @@ import { cutBlocks } from "./records.ts";
 import { Segment } from "./segment.ts";
 import { parseSegmentName, type SegmentFile, type SegmentHost } from "./segment-file.ts";
 
-/** A segment is sealed at this size. A start reads the one that is not, and each takes a file descriptor. */
+/**
+ * A segment is sealed at this size. Larger segments would slow down a start, which reads the unsealed one in full.
+ * Smaller segments would need more file descriptors.
+ */
 export const segmentBytesDefault = 32 << 20;
-/** It is also sealed at this many records, so that sealing and replacing it do not block the event loop. */
+/** A segment is also sealed at this many records, so that sealing and replacing it do not block the event loop. */
 export const segmentRecordsMax = 1 << 17;
 
-/** This file says that a read has found damage: the next start then verifies every segment. */
+/** A file with this name is created when a read finds damage. It makes the next start verify every segment. */
 export const suspectName = "VERIFY";
 
-/** The user of the history, who keeps a tail of it in memory and refers to its blocks. */
+/** Lets garbage collection coordinate with the MVCC store, which buffers new records and refers to blocks. */
 export interface HistoryObserver {
-  /** Must append all records that it has kept back. Its next append must begin a block. */
+  /** Must append all buffered records. The observer's next append must begin a new block. */
   flush(): void;
   /**
-   * Adjacent segments were replaced by one with their live records, or by none. They cannot be read once the returned
-   * promise is settled.
+   * Called when adjacent segments have been replaced. `successor` has their live records, and is undefined if there
+   * were none. The old segments must not be read once the returned promise has settled.
    */
   replaced(segments: readonly Segment[], successor: Segment | undefined): Promise<void>;
 }
 
 /** The records of all revisions. Changes become durable with the backend's next commit. */
 export interface HistoryLog {
-  /** In revision order. */
+  /** The segments in revision order. */
   readonly segments: readonly Segment[];
-  /** Ends the last block, and returns the segment that will have the next. It is listed once it has a record. */
+  /** Returns the segment that will receive the next block. A new one joins `segments` with its first record. */
   prepareBlock(): Segment;
   /**
    * Appends whole records, as a new block or to the last one. The bytes must not change afterwards.
    * @returns the segment whose last block has them
    */
   append(records: Buffer, isNewBlock: boolean): Segment;
-  /** Like `append`, for any amount of records. */
+  /** Appends any number of whole records, cutting them into new blocks. */
   appendBlocks(records: Buffer): void;
   /** Removes a live record, and returns its size. The space is returned later, by garbage collection. */
   remove(main: number, sub: number): number;
@@ -44,7 +47,10 @@ export interface HistoryLog {
   view(): HistoryView;
   /** Replaces the previous observer. Returns an unsubscribe function. */
   observe(observer: HistoryObserver): () => void;
-  /** Reads all segments if an earlier read has found damage. @throws {BackendError} "corrupt" if it is still there */
+  /**
+   * Verifies all segments if an earlier read has found damage.
+   * @throws {BackendError} "corrupt" if a segment is still damaged
+   */
   verifyIfSuspect(): Promise<void>;
 }
 
@@ -57,14 +63,18 @@ export interface SegmentLogOptions {
 
 /** The changes of the history since the last batch. */
 export interface SegmentChanges {
-  /** For the batch. The value is undefined for a segment that no longer exists. */
+  /** The descriptors to write to LevelDB. The value is undefined for a segment that no longer exists. */
   readonly descriptors: readonly { readonly key: Buffer; readonly value: Buffer | undefined }[];
   readonly bytes: number;
-  /** Makes durable what the descriptors describe. It must succeed before the batch is written, and may be retried. */
+  /** Writes and syncs the segment files. It must succeed before the descriptors are written, and may be retried. */
   write(): Promise<void>;
 }
 
-/** The segments of one database. See docs/storage.md. */
+/**
+ * Manages the segment files that hold the history of one database. Only the active segment receives appends. The
+ * descriptors in LevelDB decide which files belong to the history and how much of each is committed, so a file's bytes
+ * must be durable before its descriptor is written. See docs/storage.md.
+ */
 export class SegmentLog implements HistoryLog {
   readonly segments: Segment[] = [];
   readonly #options: SegmentLogOptions;
@@ -98,7 +108,7 @@ export class SegmentLog implements HistoryLog {
 
   /** Opens the stored segments. @throws {BackendError} */
   async load(descriptors: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>): Promise<void> {
-    // A stale descriptor is detected only after the last one was read.
+    // All descriptors are read before any is used, because a stale one is detected only at the end of the bucket.
     for (const { key, value } of (await Array.fromAsync(descriptors)).flat()) {
       const segment = this.#track(new Segment(this.#host, key.readUInt32BE()));
       await segment.load(value);
@@ -109,13 +119,13 @@ export class SegmentLog implements HistoryLog {
   }
 
   /**
-   * Removes the files that a crash or an error has left before they were listed, or after they no longer were. The list
-   * on disk must not name them, and no rewrite may be in progress.
+   * Removes segment files that are not part of the history, which a crash or an error can leave behind. No descriptor
+   * on disk may refer to them, and no rewrite may be in progress.
    */
   async removeUnlisted(): Promise<void> {
     const { disk, dir } = this.#options;
     const files = await this.#listFiles();
-    // An append may have added a segment meanwhile.
+    // The set is built after the directory was read, because an append may have added a segment meanwhile.
     const listed = new Set(this.segments.map(({ number }) => number));
     for (const { name, number } of files) {
       if (!listed.has(number)) await disk.remove(`${dir}/${name}`);
@@ -133,7 +143,7 @@ export class SegmentLog implements HistoryLog {
     return this.#options.segmentBytes;
   }
 
-  /** The segment that receives appends; undefined until the first one. */
+  /** The segment that receives appends, or undefined if the next append will create one. */
   get active(): Segment | undefined {
     return this.#active;
   }
@@ -212,7 +222,10 @@ export class SegmentLog implements HistoryLog {
     return { descriptors, ...appends };
   }
 
-  /** The bytes that the files lack. The segments stay changed: a file counts only as far as its descriptor says. */
+  /**
+   * Prepares a write of the appended bytes alone. The segments stay marked as changed, because the bytes are not
+   * committed until their descriptors are written.
+   */
   takeAppends(): Omit<SegmentChanges, "descriptors"> {
     const ends = [...this.#changed].map(({ file }) => ({ file, end: file.byteLength }));
     const bytes = this.#appendedBytes;
@@ -263,7 +276,7 @@ export class SegmentLog implements HistoryLog {
     for (const segment of this.segments.filter(({ file }) => file.pendingBytes < file.byteLength)) {
       const source = await disk.open(`${this.#options.dir}/${segment.file.name}`, "existing").catch((error: Error) => {
         this.#host.assertReadable();
-        // Garbage collection may have removed it meanwhile.
+        // Garbage collection may have removed the segment since the scrub began.
         if (!this.segments.includes(segment)) return undefined;
         throw isUnreadable(error) ? segment.file.damaged(error.message) : error;
       });
@@ -274,7 +287,7 @@ export class SegmentLog implements HistoryLog {
   async #markSuspect(error: BackendError): Promise<void> {
     const { disk, dir, logger } = this.#options;
     logger?.warn("the backend is damaged; the next start will verify all of it", { error: error.message });
-    // Without the file, the next start notices the damage only when it reads that block.
+    // A failure is ignored. Without the marker file, the next process still detects the damage when it reads the block.
     await disk.open(`${dir}/${suspectName}`, "create").then(
       (file) => file.close(),
       () => undefined,

@@ -4,7 +4,7 @@
 //   their heads        see heads.ts        only if the segment is sealed
 //   its directory      see directory.ts    only if the segment is sealed
 //
-// Its descriptor is stored in LevelDB, and says how much of the file counts. Numbers are u32, little-endian:
+// Its descriptor is stored in LevelDB, and says how much of the file is committed. Numbers are u32, little-endian:
 //
 //   0   flags: 1 = sealed      4   bytes of records      8   number of records      12  number of blocks
 //   16  bytes of heads         20  CRC-32 of the heads
@@ -116,7 +116,7 @@ export class Segment {
     }
     const directory = this.directory.encode();
     this.file.append(directory);
-    // The decoded form has no spare capacity.
+    // Decoding the directory again frees the spare capacity of its arrays.
     this.directory = SegmentDirectory.decode(directory, this.directory);
     this.#state = { kind: "sealed", headsBytes: state.heads.byteLength, headsCrc, directoryCrc: crc32(directory) };
   }
@@ -132,14 +132,14 @@ export class Segment {
   }
 
   /**
-   * The verified bytes of the blocks from `first` on and before `end`, in memory of their own.
+   * Reads and verifies the blocks [first, end). The result has its own ArrayBuffer.
    * @throws {BackendError}
    */
   async readBlocks(first: number, end: number, source?: ReadOnlyFile): Promise<Buffer> {
     const { directory } = this;
     const start = directory.blockStart(first);
     const bytes = Buffer.allocUnsafeSlow(directory.blockStart(end) - start);
-    // The last block may grow during the read.
+    // The last block's checksum is taken now, because an append may change it during the read.
     const lastCrc = directory.blockCrc(end - 1);
     await this.file.read(bytes, start, source);
     for (let block = first; block < end; block++) {
