@@ -112,7 +112,8 @@ test("a follower that gets a read index learns at once that it is committed", ()
     [2n, 1],
     [3n, 2],
   ]);
-  const answered = leader.receive(3, 1, { type: heartbeatResp, context: Buffer.from("r") });
+  const { context } = asked.find(({ type }) => type === MessageType.heartbeat)!;
+  const answered = leader.receive(3, 1, { type: heartbeatResp, context });
   assert.deepEqual(
     answered.filter(({ type }) => type === MessageType.readIndexResp).map(({ to, index }) => [to, index]),
     [[2n, 2]],

@@ -18,9 +18,9 @@ function queued(...names: string[]): ReadOnlyQueue {
 
 test("a read is confirmed once a quorum has acknowledged it", () => {
   const queue = queued("a");
-  assert.deepEqual(queue.acknowledge(1n, context("a"), three), []);
-  assert.deepEqual(queue.acknowledge(1n, context("a"), three), [], "the same member again");
-  const confirmed = queue.acknowledge(3n, context("a"), three);
+  assert.deepEqual(queue.acknowledge(1n, context("1"), three), []);
+  assert.deepEqual(queue.acknowledge(1n, context("1"), three), [], "the same member again");
+  const confirmed = queue.acknowledge(3n, context("1"), three);
   assert.deepEqual(
     confirmed.map(({ index }) => index),
     [1],
@@ -30,24 +30,40 @@ test("a read is confirmed once a quorum has acknowledged it", () => {
 
 test("confirming a read confirms those before it, not those after", () => {
   const queue = queued("a", "b", "c");
-  queue.acknowledge(1n, context("b"), three);
-  const confirmed = queue.acknowledge(2n, context("b"), three);
+  queue.acknowledge(1n, context("2"), three);
+  const confirmed = queue.acknowledge(2n, context("2"), three);
   assert.deepEqual(
     confirmed.map(({ request }) => request.context.toString()),
     ["a", "b"],
   );
-  assert.equal(queue.lastContext()?.toString(), "c");
+  assert.equal(queue.lastContext()?.toString(), "3");
 });
 
 test("acknowledgements by learners and of unknown reads do not count", () => {
   const queue = queued("a");
-  queue.acknowledge(1n, context("a"), three);
-  assert.deepEqual(queue.acknowledge(9n, context("a"), three), []);
-  assert.deepEqual(queue.acknowledge(2n, context("b"), three), []);
+  queue.acknowledge(1n, context("1"), three);
+  assert.deepEqual(queue.acknowledge(9n, context("1"), three), []);
+  assert.deepEqual(queue.acknowledge(2n, context("2"), three), []);
   assert.equal(queue.size, 1);
 });
 
 test("heartbeats carry the newest waiting read, or none", () => {
   assert.equal(queued().lastContext(), undefined);
-  assert.equal(queued("a", "b").lastContext()?.toString(), "b");
+  assert.equal(queued("a", "b").lastContext()?.toString(), "2");
+});
+
+test("a late acknowledgement confirms no later read, even if its request has arrived again", () => {
+  const queue = new ReadOnlyQueue();
+  const add = (from: bigint, name: string): Buffer => {
+    queue.add({ from, context: context(name) }, 5);
+    const heartbeat = queue.lastContext()!;
+    queue.acknowledge(1n, heartbeat, three);
+    return heartbeat;
+  };
+  const first = add(2n, "retried");
+  assert.equal(queue.acknowledge(2n, first, three).length, 1);
+  // The leader pauses here, and the others elect a new one.
+  add(0n, "later");
+  add(2n, "retried");
+  assert.deepEqual(queue.acknowledge(3n, first, three), []);
 });

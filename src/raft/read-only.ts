@@ -4,7 +4,7 @@ import { quorumVote } from "./quorum.ts";
 /** A linearizable read waiting for its index. `from` is 0n for a read of this member's own caller. */
 export interface ReadRequest {
   readonly from: bigint;
-  /** Identifies the request; chosen by the reader, unique in the cluster. Sent as the heartbeat context. */
+  /** The reader chooses this value, and gets it back with the index. */
   readonly context: Buffer;
 }
 
@@ -21,32 +21,35 @@ interface PendingRead extends ConfirmedRead {
 /**
  * A leader's reads that wait until a quorum has confirmed its leadership by acknowledging a heartbeat sent after the
  * read arrived (raft thesis 6.4). Acknowledging a later heartbeat confirms all earlier reads too.
+ *
+ * The queue numbers the reads of its term, and heartbeats carry that number as their context. The reader's own context
+ * would be unsafe: if a request arrives twice, a late acknowledgement of the first copy would confirm the second, and
+ * with it reads that arrived after that heartbeat was sent.
  */
 export class ReadOnlyQueue {
-  /** Insertion order is arrival order. */
+  /** The reads by their heartbeat context, in the order of arrival. */
   readonly #pending = new Map<string, PendingRead>();
-  #lastContext: Buffer | undefined;
+  #lastNumber = 0;
 
   get size(): number {
     return this.#pending.size;
   }
 
-  /** A context that is already queued keeps its place and its index. */
-  add(request: ReadRequest, index: number): void {
-    const key = toKey(request.context);
-    if (this.#pending.has(key)) return;
+  /** @returns the context for the heartbeat that confirms this read */
+  add(request: ReadRequest, index: number): Buffer {
+    const key = String(++this.#lastNumber);
     this.#pending.set(key, { request, index, acknowledged: new Set() });
-    this.#lastContext = request.context;
+    return Buffer.from(key);
   }
 
   /** The context of the newest read, to be sent with heartbeats. Confirming it confirms all earlier reads too. */
   lastContext(): Buffer | undefined {
-    return this.#pending.size === 0 ? undefined : this.#lastContext;
+    return this.#pending.size === 0 ? undefined : Buffer.from(String(this.#lastNumber));
   }
 
   /** Records a member's acknowledgement; returns the reads that a quorum has now confirmed, oldest first. */
   acknowledge(from: bigint, context: Buffer, membership: Membership): ConfirmedRead[] {
-    const key = toKey(context);
+    const key = context.toString("latin1");
     const read = this.#pending.get(key);
     if (read === undefined) return [];
     read.acknowledged.add(from);
@@ -60,8 +63,4 @@ export class ReadOnlyQueue {
     }
     return confirmed;
   }
-}
-
-function toKey(context: Buffer): string {
-  return context.toString("latin1");
 }

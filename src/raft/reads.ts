@@ -56,8 +56,8 @@ function confirmRead(core: Core, leader: LeaderState, request: ReadRequest): boo
     return true;
   }
   if (leader.readOnly.size >= pendingReadsMax) return false;
-  leader.readOnly.add(request, index);
-  acknowledgeReads(core, leader, { id: core.id, context: request.context });
-  broadcastHeartbeat(core, leader, request.context);
+  const context = leader.readOnly.add(request, index);
+  acknowledgeReads(core, leader, { id: core.id, context });
+  broadcastHeartbeat(core, leader, context);
   return true;
 }

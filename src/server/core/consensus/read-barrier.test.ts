@@ -64,9 +64,21 @@ test("a round without a response is retried, and readers time out", async () => 
   await clock.advance(7500);
   await read;
   assert.ok(asked.length >= 14);
-  assert.deepEqual(asked[0], asked[1]);
+  assert.equal(new Set(asked.map((context) => context.toString("hex"))).size, asked.length);
   await clock.advance(1000);
   assert.equal(clock.pendingTimers, 0);
+});
+
+test("a late response to the first attempt confirms its round, and the response to the retry no other", async () => {
+  const { barrier, asked, clock } = setUp();
+  const first = barrier.wait();
+  await clock.advance(500);
+  const second = assert.rejects(barrier.wait()!, /server stopped/);
+  barrier.confirmed(10, asked[0]!);
+  await first;
+  barrier.confirmed(10, asked[1]!);
+  barrier.stop();
+  await second;
 });
 
 test("responses of an old leader are ignored, and its readers retry with the new one", async () => {

@@ -19,7 +19,8 @@ interface Waiter {
 }
 
 interface Round {
-  readonly context: Buffer;
+  /** The context of each attempt. All were sent after the waiters arrived, so any response confirms the round. */
+  readonly contexts: Buffer[];
   readonly waiters: Waiter[];
 }
 
@@ -119,7 +120,7 @@ export class ReadBarrier {
   /** A quorum has confirmed: reads of this round may be served once `index` is applied. */
   confirmed(index: number, context: Buffer): void {
     const round = this.#round;
-    if (round === undefined || !round.context.equals(context)) return;
+    if (round === undefined || !round.contexts.some((sent) => sent.equals(context))) return;
     this.#round = undefined;
     this.#confirmedIndex = Math.max(this.#confirmedIndex, index);
     for (const waiter of round.waiters) if (!waiter.needsApply) waiter.resolve();
@@ -143,6 +144,10 @@ export class ReadBarrier {
    * changed". Retrying is just as safe, as they have not read anything yet.
    */
   leaderChanged(): void {
+    this.#restartRound();
+  }
+
+  #restartRound(): void {
     this.#next = [...(this.#round?.waiters ?? []), ...this.#next];
     this.#round = undefined;
     if (this.#next.length > 0) this.#startRound();
@@ -163,10 +168,19 @@ export class ReadBarrier {
   }
 
   #startRound(): void {
+    this.#round = { contexts: [], waiters: this.#next };
+    this.#next = [];
+    this.#request(this.#round);
+  }
+
+  /**
+   * Every attempt has a new context. Leaders of release 1.0 and of upstream may use it in their heartbeats, where a
+   * repeated one can cause a stale read (see `ReadOnlyQueue`).
+   */
+  #request(round: Round): void {
     const context = Buffer.alloc(8);
     context.writeBigUInt64BE(this.#nextId());
-    this.#round = { context, waiters: this.#next };
-    this.#next = [];
+    round.contexts.push(context);
     this.#source.readIndex(context);
   }
 
@@ -176,7 +190,9 @@ export class ReadBarrier {
       this.#dropOverdue();
       if (this.#round !== undefined) {
         this.#slowRounds++;
-        this.#source.readIndex(this.#round.context);
+        // A round ends when its readers have timed out, which limits the number of its contexts.
+        if (this.#round.waiters.length > 0) this.#request(this.#round);
+        else this.#restartRound();
       }
       if (this.#waiting > 0) this.#arm();
     });
