@@ -54,7 +54,7 @@ export function parseUrl(given: string): EtcdUrl | { readonly kind: "invalid"; r
   const parsed = parseHostPort(decodeZone(address));
   if (parsed === undefined) return invalid('URL address does not have the form "host:port"');
   if (rest !== "") return invalid("URL must not contain a path");
-  return { kind: "tcp", scheme, ...parsed, href: `${scheme}://${address.replace(/\d+$/, String(parsed.port))}` };
+  return { kind: "tcp", scheme, ...parsed, href: `${scheme}://${address.replace(/(?<=:)\d+$/, String(parsed.port))}` };
 }
 
 /**
@@ -63,7 +63,7 @@ export function parseUrl(given: string): EtcdUrl | { readonly kind: "invalid"; r
  */
 export function parseDialAddress(text: string): (HostPort & { readonly scheme: string | undefined }) | undefined {
   const { scheme, address } = splitUrl(text.trim());
-  const bare = scheme === undefined ? address.replace(/\/.*/, "") : decodeZone(address.replace(/.*@/, ""));
+  const bare = scheme === undefined ? address.replace(/\/.*/, "") : decodeZone(address.replace(/^.*@/s, ""));
   const parsed = parseHostPort(bare);
   return parsed && { scheme, host: parsed.host || "127.0.0.1", port: parsed.port };
 }
@@ -75,5 +75,5 @@ export function parseUrlAddress({ hostname, port, protocol }: URL): HostPort {
 
 /** The canonical host of a URL, without brackets; empty if it has none. */
 export function urlHost(url: string): string {
-  return canonicalHost(stripPort(decodeZone(splitUrl(url).address.replace(/.*@/, ""))));
+  return canonicalHost(stripPort(decodeZone(splitUrl(url).address.replace(/^.*@/s, ""))));
 }

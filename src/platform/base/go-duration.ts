@@ -28,7 +28,7 @@ export function parseGoDuration(text: string): { ms: number } | { reason: string
   const unsigned = text.replace(/^[-+]/, "");
   if (unsigned === "0") return { ms: 0 };
   if (unsigned === "" || unsigned.length > durationCharsMax) return invalid;
-  if (/^(\d+\.?\d*|\.\d+)$/.test(unsigned)) {
+  if (/^(\d+(\.\d*)?|\.\d+)$/.test(unsigned)) {
     return { reason: `time: missing unit in duration ${JSON.stringify(text)}` };
   }
   let ns = 0n;

@@ -30,7 +30,7 @@ export function parseMailbox(text: string): Mailbox | undefined {
 }
 
 /** RFC 3986, appendix B. */
-const uriParts = /^(?:([A-Za-z][A-Za-z\d+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(?:\?[^#]*)?(?:#(.*))?$/;
+const uriParts = /^(?:([A-Za-z][A-Za-z\d+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(?:\?[^#]*)?(?:#(.*))?$/s;
 const authorityParts = /^(?:([\w.:~!$&'()*+,;=%@-]*)@)?(\[[\dA-Fa-f:.]+\]|[\w.~!$&'()*+,;=<>"-]*)(:\d*)?$/;
 const brokenEscape = /%(?![\dA-Fa-f]{2})/;
 

@@ -130,7 +130,7 @@ function createBody(
 
 function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers"] {
   const forwarded = new Map<string, string>();
-  const [, protocolToken] = /Bearer,\s*(.*?)\s*$/.exec(headers.get("sec-websocket-protocol") ?? "") ?? [];
+  const protocolToken = /Bearer,(.*)/s.exec(headers.get("sec-websocket-protocol") ?? "")?.[1]?.trim();
   const [, cookieToken] = /(?:^|;\s*)token=([^;]*)/.exec(headers.get("cookie") ?? "") ?? [];
   const token = cookieToken ?? protocolToken;
   if (token !== undefined) forwarded.set("authorization", `Bearer ${token}`);

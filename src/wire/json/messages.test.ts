@@ -143,3 +143,11 @@ test("a large message that arrives in slices of any size gives the same JSON as 
     }),
   );
 });
+
+test("numbers with millions of digits are read without a hang", () => {
+  const zeros = "0".repeat(2_000_000);
+  assert.deepEqual(read(RangeRequest, `{"limit":1.${zeros}}`), read(RangeRequest, '{"limit":1}'));
+  for (const number of [`1.${zeros}1`, `1${zeros}e-1`]) {
+    assert.throws(() => read(RangeRequest, `{"limit":${number}}`), JsonError);
+  }
+});

@@ -211,7 +211,8 @@ function readInteger(text: string): bigint | undefined {
   const parts = numberPattern.exec(text);
   if (parts === null) return undefined;
   const whole = parts[2] === "0" ? "" : parts[2]!;
-  const fraction = (parts[3] ?? "").replace(/0+$/, "");
+  // Without the lookbehind, the search would start again at every zero, which takes quadratic time.
+  const fraction = (parts[3] ?? "").replace(/(?<!0)0+$/, "");
   if (whole === "" && fraction === "") return 0n;
   const exponent = Number(parts[4] ?? 0);
   if (Math.abs(exponent) > 0x7fff_ffff) return undefined;
@@ -226,5 +227,5 @@ function shiftPoint(whole: string, fraction: string, exponent: number): string |
   }
   const end = whole.length + exponent;
   if (fraction !== "" || end < 0 || !/^0*$/.test(whole.slice(end))) return undefined;
-  return whole.slice(0, end);
+  return end > digitsMax ? undefined : whole.slice(0, end);
 }

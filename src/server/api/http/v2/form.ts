@@ -23,7 +23,7 @@ export async function readForm(request: HttpRequest, bytesMax: number): Promise<
   return form;
 }
 
-const mediaType = /^\s*([^\s/;]+)(?:\/([^\s/;]*))?\s*(.*)$/;
+const mediaType = /^\s*([^\s/;]+)(?:\/([^\s/;]*))?\s*(.*)$/s;
 
 function parseMediaType({ headers }: HttpRequest, failures: string[]): string | undefined {
   const sent = headers.get("content-type") ?? "";

@@ -189,7 +189,8 @@ function flagIn(form: Form, name: string): boolean {
  */
 function numberIn(form: Form, name: string, kind: V2ErrorKind): bigint {
   const value = form.get(name) ?? "0";
-  const number = /^\d+$/.test(value) ? BigInt(value) : numberMax + 1n;
+  // Converting a million digits would block the event loop.
+  const number = /^0*\d{1,20}$/.test(value) ? BigInt(value) : numberMax + 1n;
   if (number > numberMax) throw new V2Error(kind, `invalid value for "${name}"`);
   return number;
 }
