@@ -118,3 +118,15 @@ test("a request of a later version stops the member", async () => {
   const later = { unknown: Buffer.from([0xa2, 0x3f, 0]) };
   assert.throws(() => apply(later), { name: "UnsupportedEntryError", message: /later version/ });
 });
+
+test("a put beyond the quota releases the history that its response would have read", async (t) => {
+  const { state, apply } = await start();
+  const large = { put: PutRequest.create({ key: Buffer.from("a"), value: Buffer.alloc(1 << 20), prevKv: true }) };
+  apply(large);
+  const held = state.store.hold(state.store.currentRevision);
+  held.release();
+  const release = t.mock.method(Object.getPrototypeOf(held), "release");
+  t.mock.method(state.quota, "hasRoomFor", () => false);
+  assert.throws(() => apply(large), { kind: "NoSpace" });
+  assert.equal(release.mock.callCount(), 1);
+});

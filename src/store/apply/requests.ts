@@ -13,6 +13,7 @@ import { permissionForLease, permissionsForDeleteRange, permissionsForPut, permi
 import { costOfPut, costOfTxn, hasOnlyNestedPuts, leaseCostBytes } from "./quota.ts";
 import { clampToNumber } from "./range.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
+import type { OperationResult } from "./results.ts";
 import { begin, type Steps, Unfinished } from "./steps.ts";
 import { deleteRange, put, txn } from "./txn.ts";
 import { authHandlers } from "./users.ts";
@@ -183,13 +184,13 @@ export function applyRequest(
     throw clientError(error);
   }
   if (result instanceof Unfinished) return begin(finishSteps(result, overQuota));
-  return overQuota?.() ?? result;
+  return overQuota?.(result) ?? result;
 }
 
-function* finishSteps(unfinished: Unfinished, overQuota: (() => never) | undefined): Steps<unknown> {
+function* finishSteps(unfinished: Unfinished, overQuota: ((result: unknown) => never) | undefined): Steps<unknown> {
   try {
     const result = yield* unfinished.rest();
-    return overQuota?.() ?? result;
+    return overQuota?.(result) ?? result;
   } catch (error) {
     throw clientError(error);
   }
@@ -199,9 +200,11 @@ function* finishSteps(unfinished: Unfinished, overQuota: (() => never) | undefin
  * The entry is in the log, so it is applied even beyond the quota; but the client gets a NoSpace error.
  * @returns a function that throws this error after the entry was applied
  */
-function noSpaceAfter({ store }: ReplicatedState): () => never {
+function noSpaceAfter({ store }: ReplicatedState): (result: unknown) => never {
   const before = store.currentRevision;
-  return () => {
+  return (result) => {
+    // Nobody will read the result, so it must not delay a compaction.
+    (result as Partial<OperationResult> | undefined)?.deferred?.reads.held.release();
     const createdRevision = store.currentRevision > before ? store.currentRevision : undefined;
     throw etcdError("NoSpace", { createdRevision });
   };

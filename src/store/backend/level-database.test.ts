@@ -121,3 +121,15 @@ test("reopening a database waits only for the key-values that a snapshot is read
   await after.close();
   await database.close();
 });
+
+test("a snapshot that nobody reads does not delay reopening, and fails instead of ending early", async (t) => {
+  const database = await openDatabase(t);
+  const snapshot = database.snapshot();
+  const iterator = snapshot.iterate(all);
+  assert.equal((await iterator.nextv(1)).length, 1);
+  assert.equal(await database.recover(0), true);
+  await assert.rejects(iterator.nextv(1));
+  await iterator.close();
+  await snapshot.close();
+  await database.close();
+});

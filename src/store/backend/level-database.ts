@@ -114,17 +114,16 @@ export class LevelDatabase implements LevelPort {
   }
 
   /**
-   * A remote client may read a snapshot very slowly. So that reopening need not wait for the whole iteration, the next
-   * read fails once reopening has begun.
+   * A remote client may stop reading a snapshot, so reopening does not wait for its iterators. Closing the database
+   * closes them, and every read fails once reopening has begun.
    */
   #interruptibleIterator(iterator: LevelIterator): LevelIterator {
-    const walk = this.#trackIterator(iterator);
     return {
       nextv: async (count) => {
         if (this.#reopening !== undefined) throw new Error("the database is being reopened");
-        return walk.nextv(count);
+        return iterator.nextv(count);
       },
-      close: () => walk.close(),
+      close: () => iterator.close(),
     };
   }
 
