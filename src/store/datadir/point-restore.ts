@@ -137,7 +137,10 @@ async function replay(point: Point, { backend, store }: Replay): Promise<void> {
     for (const { kv } of recorded.events) if (kv !== undefined && kv.lease !== 0n) leases.add(kv.lease);
     if (backend.pendingBytes > pendingBytesMax) await backend.commit();
   }
-  for (const id of leases) await grantIfMissing(id, point, backend);
+  for await (const stored of backend.entries("lease")) {
+    for (const { key } of stored) leases.delete(key.readBigInt64BE());
+  }
+  for (const id of leases) grantLease(id, point, backend);
 }
 
 /** The store assigns revisions and versions itself. They must match the recorded ones. */
@@ -164,10 +167,9 @@ function otherCluster(revision: number): Error {
   );
 }
 
-async function grantIfMissing(id: bigint, point: Point, backend: Backend): Promise<void> {
+function grantLease(id: bigint, point: Point, backend: Backend): void {
   const key = Buffer.alloc(8);
   key.writeBigInt64BE(id);
-  if ((await backend.get("lease", key)) !== undefined) return;
   const ttl = point.leaseTtl(id) ?? unknownTtlSeconds;
   backend.put("lease", key, leasepb.Lease.encode(leasepb.Lease.create({ id, ttl })));
 }
