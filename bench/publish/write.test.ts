@@ -39,7 +39,7 @@ test("the pages name the better server, whether more or less is better, and keep
   assert.match(read("README.md"), /\| 1,000 s \| 1,050 s \| about equal \|/);
   write(outcomesWith(2000));
   for (const text of [read("README.md"), read("docs/benchmarks.md")]) {
-    assert.match(text, /\| Kubernetes: CPU time \| 1,000 s \| 2,000 s \| upstream, 2\.0× \|/);
+    assert.match(text, /\| kube-apiserver: CPU time in operation \| 1,000 s \| 2,000 s \| upstream, 2\.0× \|/);
     assert.match(text, /\| 1,000 req\/s \| 2,000 req\/s \| appliance, 2\.0× \|/);
     assert.match(text, /^Before\.\n.*\nAfter\.\n$/s);
     assert.doesNotMatch(text, /Old|about equal/);
@@ -52,7 +52,7 @@ test("the chart draws the same factor equally long, on the side of the better se
   const chart = read("docs/images/benchmarks.svg");
   const findBar = (title: string) =>
     new RegExp(`>${title}</text><rect x="(\\d+)" y="\\S+" width="(\\d+)"`).exec(chart)!.slice(1).map(Number);
-  const [worse, better] = [findBar("Kubernetes: CPU time"), findBar("Puts of 8 KB, 100 clients")];
+  const [worse, better] = [findBar("kube-apiserver: CPU time in operation"), findBar("Puts of 8 KB, 100 clients")];
   assert.ok(better[1]! > 0);
   assert.deepEqual(worse, [better[0]! - better[1]!, better[1]]);
 });
