@@ -139,7 +139,11 @@ class HostFile implements DiskFile {
   }
 
   async writeDurable(bytes: Buffer, position: number): Promise<void> {
-    this.#durableFd ??= openFile(this.#alias(), constants.O_WRONLY | constants.O_DSYNC);
+    this.#durableFd ??= openFile(this.#alias(), constants.O_WRONLY | constants.O_DSYNC).catch((error: unknown) => {
+      // The cause may pass, such as a lack of descriptors, so the next write tries again.
+      this.#durableFd = undefined;
+      throw error;
+    });
     await writeFully(await this.#durableFd, bytes, position);
   }
 

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, mkdirSync, openSync, renameSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync } from "node:fs";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { promisify } from "node:util";
@@ -27,8 +27,8 @@ async function listBackups(path: string): Promise<{ path: string; atMs: number }
   const found: { path: string; atMs: number }[] = [];
   for (const name of await readdir(dirname(path))) {
     if (!name.startsWith(prefix)) continue;
-    const stamp = /^(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d\.\d{3})/.exec(name.slice(prefix.length));
-    if (stamp === null) continue;
+    const stamp = /^(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d\.\d{3})(.*)/.exec(name.slice(prefix.length));
+    if (stamp === null || ![extension, `${extension}.gz`].includes(stamp[5]!)) continue;
     const atMs = Date.parse(`${stamp[1]}T${stamp[2]}:${stamp[3]}:${stamp[4]}Z`);
     found.push({ path: join(dirname(path), name), atMs });
   }
@@ -92,7 +92,8 @@ export class FileSink extends DescriptorSink {
 
   #rotate(rotation: LogRotation): void {
     try {
-      renameSync(this.name, backupPath(this.name, rotation));
+      // The file is missing if an earlier rotation failed halfway, or if somebody has removed it.
+      if (existsSync(this.name)) renameSync(this.name, backupPath(this.name, rotation));
       const next = openSync(this.name, "a", 0o640);
       closeSync(this.fd);
       this.fd = next;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -99,6 +99,21 @@ test("a full file is rotated, and old files beyond the limit are removed", async
   assert.equal(names.length, 2, names.join(" "));
   assert.match(names[0]!, /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log\.gz$/);
   assert.ok(statSync(path).size <= 1_048_576);
+});
+
+test("rotation replaces a file that is gone, and keeps the rotated files of a log with another extension", async (t) => {
+  const directory = tempDirectory(t);
+  const [path, other] = [join(directory, "etcd.log"), "etcd-2020-01-02T03-04-05.000.audit"];
+  writeFileSync(join(directory, other), "");
+  const rotation = parseLogRotation('{"maxsize":1,"maxage":1}');
+  const log = new Log({ clock: new ManualClock(), outputs: [path], rotation });
+  rmSync(path);
+  for (const round of ["first", "second"]) {
+    for (let i = 0; i < 200; i++) log.logger("a.ts").info(`${round} ${i}`, { filler: "x".repeat(4_000) });
+    await log.flush();
+  }
+  await log.close();
+  assert.deepEqual(readdirSync(directory).sort(), [other, "etcd.log"]);
 });
 
 test("a rotated log is removed only once its compressed copy is durable", async (t) => {
