@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { unescape as percentDecode } from "node:querystring";
 import { connectTcp, formatHostPort, parseUrlAddress } from "../address/index.ts";
 import { createTlsContext } from "../pem/index.ts";
 import { TrustStore } from "../x509/index.ts";
@@ -36,7 +37,7 @@ export function openTunnel(proxy: URL, target: string, { socket }: TunnelOptions
       request.destroy();
       reject(new Error(`the HTTP proxy ${formatHostPort(host, port)} cannot connect to ${target}: ${reason}`));
     };
-    const credentials = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`);
+    const credentials = Buffer.from(percentDecode(`${username}:${password}`));
     // node:http is loaded on first use, so that etcdctl does not pay for it at startup.
     const request = process.getBuiltinModule("node:http").request({
       method: "CONNECT",

@@ -114,6 +114,7 @@ function logValidity({ file, what, from, end }: ValidityPeriod, nowMs: number, l
   if (daysLeft >= expiryWarningDays) return;
   const times = { end: end.toISOString(), "days-left": daysLeft };
   if (end.getTime() > nowMs) logger.warn(`${what} expires soon`, { ...fields, ...times });
+  else if (what === "the CRL") logger.error("the CRL has expired, but is still applied", { ...fields, ...times });
   else logger.error(`${what} has expired and will be rejected`, { ...fields, ...times });
 }
 

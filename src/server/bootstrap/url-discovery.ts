@@ -5,8 +5,10 @@
 //
 // Responses are {"node":{"key","value","createdIndex","nodes":[..]}} or {"errorCode","message"}; header X-Etcd-Index
 // has the service's position.
+
 import { once } from "node:events";
 import { type Agent, type IncomingMessage, request } from "node:http";
+import { unescape as percentDecode } from "node:querystring";
 import { redactCredentials } from "../../platform/base/index.ts";
 import { createServiceAgent, parseHttpProxy } from "../../platform/dial/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
@@ -69,7 +71,7 @@ class UrlDiscovery implements DiscoveryService {
     this.token = url;
     const { username, password } = parsed;
     const hasUser = username !== "" || password !== "";
-    const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+    const credentials = percentDecode(`${username}:${password}`);
     this.#headers = hasUser ? { Authorization: `Basic ${Buffer.from(credentials).toString("base64")}` } : {};
     // The credentials are removed because this URL appears in error messages.
     this.#base = (hasUser ? urlWithoutUser(parsed) : url).replace(/\/+$/, "");

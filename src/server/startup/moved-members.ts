@@ -50,7 +50,7 @@ export class MovedMembers {
     if (to === undefined) return { id, peerUrls, clientUrls };
     const { hostname } = new URL(to[0]!);
     const moved = clientUrls.map((clientUrl) => {
-      return Object.assign(new URL(clientUrl), { hostname }).origin;
+      return clientUrl.startsWith("unix") ? clientUrl : Object.assign(new URL(clientUrl), { hostname }).origin;
     });
     return { id, peerUrls: to, clientUrls: moved };
   }

@@ -69,3 +69,10 @@ test("spans that the collector rejects as invalid are dropped and counted", asyn
   await exporter.stop();
   assert.deepEqual([accepted, dropped], [["span-second"], [1]]);
 });
+
+test("a backlog of several batches is sent at a stop", async (t) => {
+  const { accepted, exporter } = await start(t, []);
+  for (let n = 0; n < tracingLimits.queuedSpansMax; n++) exporter.add(spanNamed("span-queued"));
+  await exporter.stop();
+  assert.equal(accepted.length, tracingLimits.queuedSpansMax);
+});

@@ -58,7 +58,7 @@ export class Exporter {
     this.#schedule();
   }
 
-  /** Stops the exporter after one last attempt to send a batch of the queued spans. */
+  /** Stops the exporter after one last attempt to send all queued spans. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -84,7 +84,7 @@ export class Exporter {
   }
 
   async #export(timeoutMs: number): Promise<void> {
-    const spans = this.#queue.slice(0, tracingLimits.batchSpansMax);
+    const spans = this.#queue.slice(0, this.#isStopped ? undefined : tracingLimits.batchSpansMax);
     const failure = await this.#call(spans, timeoutMs);
     const { retryMs, retryMsMax } = tracingLimits;
     if (failure instanceof ClientError && retryable.has(failure.code) && !this.#isStopped) {

@@ -101,7 +101,7 @@ export class RaftSnapshots {
         }
         // The snapshot is not urgent: it is due again when entries are applied, which also needs disk space.
         this.#lastIndex = before;
-        this.#isCutDue = isCut;
+        this.#isCutDue ||= isCut;
         this.#deps.logger.warn("failed to save snapshot: the disk is full", { error: String(error) });
       })
       .finally(() => {
