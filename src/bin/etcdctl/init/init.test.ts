@@ -2,7 +2,7 @@
 // checked by etcd (--skip-check), and the cluster to join is a fake one.
 
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -248,6 +248,25 @@ test("a joining member gets the running cluster's list, and prints the command f
   assert.equal(members.length, 3);
   assert.doesNotMatch(again.stdout, /member add/);
   assert.match(again.stdout, /member promote c /);
+});
+
+test("a joining member is added only after its settings are checked and written", async (t) => {
+  const { members, endpoint } = await cluster(t);
+  const path = directory(t);
+  const args = ["--join", "--add", "--name", "m3", "--address", "10.0.0.3", "--endpoints", endpoint];
+  const file = join(path, "etcd.conf");
+  // Not even root can write below a dangling link.
+  symlinkSync(join(path, "missing", "target"), join(path, "link"));
+  const unwritable = await init([...args, "--skip-check", "--file", join(path, "link", "etcd.conf")]);
+  assert.match(unwritable.stderr, /cannot write/);
+  const withoutEtcd = fakeIo({ env: { PATH: path } });
+  await runEtcdctl(["init", ...args, "--file", file], withoutEtcd);
+  assert.match(withoutEtcd.stderrText, /cannot run etcd --check-config/);
+  assert.equal(members.length, 2);
+  const retried = await init([...args, "--skip-check", "--file", file]);
+  assert.equal(retried.exitCode, 0, retried.stderr);
+  assert.doesNotMatch(retried.stdout, /member add/);
+  assert.equal(members.length, 3);
 });
 
 test("invalid flags are rejected by name, and nothing is written", async (t) => {

@@ -100,19 +100,19 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
     isTokenGenerated: flags.text("token") === "",
   });
   if (!isWritten && old.kind === "changed") await checkMayReplace(invocation, setup);
-  const joined = await setup.join();
-  if (isAdding && (isDryRun || isWritten))
-    reporter.info(`${isDryRun ? "Would add" : "Added"} ${plan.name} as a member`);
-  const listNext = (written: Pick<Parameters<typeof nextSteps>[0], "otherFiles" | "secured">): string[] =>
-    nextSteps({ ...written, plan, file, memberId: joined?.memberId, endpoints: flags.list("endpoints").join(",") });
+  if (isAdding && isDryRun) reporter.info(`Would add ${plan.name} as a member`);
+  const listNext = (written: Pick<Parameters<typeof nextSteps>[0], "memberId" | "otherFiles" | "secured">): string[] =>
+    nextSteps({ ...written, plan, file, endpoints: flags.list("endpoints").join(",") });
   if (isWritten) {
+    const memberId = (await setup.join())?.memberId;
+    if (isAdding && !isDryRun) reporter.info(`Added ${plan.name} as a member`);
     reporter.info(`${isAdding ? "" : "Nothing to do: "}${file} already has the settings of ${what}`);
     // The steps of a joining member depend on the cluster, which may have added it since the first run.
-    const next = plan.kind === "join" ? listNext({ otherFiles: new Map(), secured: setup.secured }) : [];
+    const next = plan.kind === "join" ? listNext({ memberId, otherFiles: new Map(), secured: setup.secured }) : [];
     for (const line of formatNext(next)) reporter.info(line);
     return finish(isAdding, { file, notes: [], next });
   }
-  const conf = renderConf(plan, { joined, now: io.date() });
+  const conf = renderConf(plan, { joined: setup.found, now: io.date() });
   const notes = describeLostSettings(old.values, parseConf(Buffer.from(conf)));
   const noteLines = notes.map((note) => `Note: ${note}`);
   if (isDryRun) {
@@ -130,11 +130,14 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
     now: () => io.date(),
   });
   const { kept, otherFiles, secured = setup.secured, serviceFindings } = installed;
-  const next = listNext({ otherFiles, secured });
   reporter.info(`Wrote ${file}: ${what}`);
   if (kept !== undefined) reporter.info(`The old file is kept as ${kept}`);
   if (secured?.caNote !== undefined) reporter.info(secured.caNote);
-  for (const line of [...noteLines, ...serviceFindings, ...formatNext(next)]) reporter.info(line);
+  for (const line of [...noteLines, ...serviceFindings]) reporter.info(line);
+  // The member is added last, because a voter that cannot start may cost the cluster its quorum.
+  const memberId = (await setup.join())?.memberId;
+  const next = listNext({ memberId, otherFiles, secured });
+  for (const line of formatNext(next)) reporter.info(line);
   finish(true, { file, notes, next });
 }
 
