@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { LightClient } from "../client/light/index.ts";
-import { isLoopback } from "../platform/address/index.ts";
+import { isLoopback, parseDialAddress } from "../platform/address/index.ts";
 import { ConfigError, type RunResolution, resolveSettings, type Settings } from "../platform/config/index.ts";
 import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
 import {
@@ -157,10 +157,11 @@ async function withRetries<Result>(attempt: () => Promise<Result>): Promise<Resu
 
 /** In a StatefulSet all members have the same ports. */
 function clientUrlsOfOthers({ name, initialCluster, advertiseClientUrls }: Settings): string[] {
-  const { protocol, port } = new URL(advertiseClientUrls[0]!.href);
+  const { scheme, href } = advertiseClientUrls[0]!;
+  const port = parseDialAddress(href)?.port ?? 2379;
   return initialCluster
     .filter((member) => member.name !== name)
-    .map(({ peerUrls }) => `${protocol}//${new URL(peerUrls[0]!.href).hostname}:${port || "2379"}`);
+    .map(({ peerUrls }) => `${scheme}://${new URL(peerUrls[0]!.href).hostname}:${port}`);
 }
 
 function restoreSnapshot(settings: Settings, given: Environment): void {

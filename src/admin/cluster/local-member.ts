@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { includesUrl } from "../../platform/address/index.ts";
+import { includesUrl, parseDialAddress } from "../../platform/address/index.ts";
 import { type MemberLocation, pathExists } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -153,5 +153,5 @@ export async function findLocalMember(
 }
 
 export function parsePort(address: string): number {
-  return Number(new URL(address).port);
+  return parseDialAddress(address)?.port ?? 0;
 }

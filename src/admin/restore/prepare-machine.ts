@@ -1,7 +1,7 @@
 // The first step of rebuilding a cluster on new machines: gets its CA and member list from the encrypted copies.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { urlHost } from "../../platform/address/index.ts";
+import { parseDialAddress, urlHost } from "../../platform/address/index.ts";
 import { actAs, pathExists, readTrusted } from "../../platform/host/index.ts";
 import { prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type ClusterFile, parseClusterFile, selectClusterFiles } from "../backup/cluster-file.ts";
@@ -76,7 +76,7 @@ export function initArguments({ members, settings = {} }: ClusterFile): string[]
   if (first === undefined) return undefined;
   const hosts = voters.map(({ name, peerUrls }) => `${name}=${urlHost(peerUrls[0]!)}`);
   const port = (flag: string, url: string | undefined, usual: string): string[] => {
-    const found = URL.parse(url ?? "")?.port || usual;
+    const found = parseDialAddress(url ?? "")?.port.toString() ?? usual;
     return found === usual ? [] : [flag, found];
   };
   return [

@@ -7,7 +7,7 @@ import { CertManager } from "../../admin/certs/manager.ts";
 import { describeCaPlace } from "../../admin/certs/paths.ts";
 import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
 import type { Reporter } from "../../admin/reporter.ts";
-import { formatHostPort } from "../../platform/address/index.ts";
+import { formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
 import { formatFinding } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -135,7 +135,7 @@ export async function issuePrometheus(invocation: CliInvocation): Promise<void> 
 }
 
 function scrapeTargets({ host, ca }: CertManager): string[] {
-  const port = new URL(host?.clientUrls[0] ?? "https://localhost:2379").port;
+  const port = parseDialAddress(host?.clientUrls[0] ?? "")?.port ?? 2379;
   const members = ca.holders.filter(({ kind }) => kind === "member");
   return members.map(({ hosts }) => `"${formatHostPort(hosts[0]!, port)}"`);
 }

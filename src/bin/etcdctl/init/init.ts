@@ -11,7 +11,7 @@ import { UnstartableError } from "../../../admin/init/check-staged.ts";
 import { existingConf } from "../../../admin/init/conf-file.ts";
 import { parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
-import { isThisMachine } from "../../../platform/address/index.ts";
+import { isThisMachine, parseDialAddress } from "../../../platform/address/index.ts";
 import {
   badArguments,
   type CliInvocation,
@@ -61,7 +61,8 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   if (flags.text("file") === "-") throw badArguments("--replace needs a settings file to write, not -");
   const name = flags.text("replace");
   const own = await findOwnSettings(flags, name);
-  const findPort = (urls: readonly { readonly href: string }[] = []) => URL.parse(urls[0]?.href ?? "")?.port;
+  const findPort = (urls: readonly { readonly href: string }[] = []) =>
+    parseDialAddress(urls[0]?.href ?? "")?.port.toString();
   const ports = {
     "client-port": findPort(own?.advertiseClientUrls),
     "peer-port": findPort(own?.initialAdvertisePeerUrls),
