@@ -295,19 +295,23 @@ export class ClusterAccess {
 
   /** Compares two members at one revision. @throws {AdminError} if their data differ */
   async compareHashes(one: MemberReport, other: MemberReport): Promise<number> {
-    const revisionOf = ({ status }: MemberReport) => status!.header!.revision;
-    const revision = Math.min(revisionOf(one), revisionOf(other));
-    const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
-    const hashes = await pollUntil({
+    const getRevision = async ({ endpoint }: MemberReport) =>
+      (await this.callAt(endpoint!, Status, etcdserverpb.StatusRequest.create())).header!.revision;
+    const { revision, isSame } = await pollUntil({
       what: `${one.shown} and ${other.shown} to report their hashes`,
       timeoutMs: 60_000,
       poll: async () => {
+        // Each attempt chooses its own revision, because a compaction may have removed the previous one.
+        const common = Math.min(...(await Promise.all([one, other].map(getRevision))));
+        const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(common) });
         const [a, b] = await Promise.all([one, other].map(({ endpoint }) => this.callAt(endpoint!, HashKV, request)));
         // If only one member has applied a compaction, the hashes are not comparable, so the poll is repeated.
-        return a!.compactRevision === b!.compactRevision ? [a!.hash, b!.hash] : undefined;
+        return a!.compactRevision === b!.compactRevision
+          ? { revision: common, isSame: a!.hash === b!.hash }
+          : undefined;
       },
     });
-    if (hashes[0] === hashes[1]) return revision;
+    if (isSame) return revision;
     const text = `${one.shown} and ${other.shown} have different data at revision ${revision}`;
     throw new AdminError(`${text}: see etcdctl doctor`);
   }
