@@ -127,7 +127,7 @@ async function fetchCopies(
 function findServiceFile(memberFile: string): string {
   return serviceFiles.includes(memberFile)
     ? join(dirname(serviceFiles[0]!), "backup.conf")
-    : memberFile.replace(/\.conf$/, "-backup.conf");
+    : `${memberFile.replace(/\.conf$/, "")}-backup.conf`;
 }
 
 async function serviceSettings(name: string, { onWarning }: BackupLookup): Promise<ReadonlyMap<string, string>> {
