@@ -289,7 +289,7 @@ const check: Command = {
       name: "v2store",
       short: "Check custom content in v2store",
       long: `Checks the data directory of a stopped member of upstream etcd for data of the v2 API: upstream etcd 3.6 does not start with
-such data, and "etcdutl import" does not import it. The directory is not modified.
+such data, but "etcdutl import" imports the v2 keys. The directory is not modified.
 `,
       flags: [
         { name: "data-dir", kind: "string", required: true, help: "Required. A data directory not in use by etcd." },
@@ -329,6 +329,6 @@ export async function runEtcdutl(argv: readonly string[], io: CliIo): Promise<nu
 async function rejectBackup(): Promise<void> {
   throw new CliError(
     exitCodes.error,
-    'cannot backup: this etcd keeps no v2 data. Use etcdutl of etcd 3.5 on an upstream member\'s directory; "etcdutl import" imports its v3 data, and "etcdutl check v2store" reports whether there is v2 data',
+    'cannot backup: etcd 3.6 removed this command. Use "etcdctl snapshot save" for a backup, or "etcdutl import" to import the v2 and v3 keys of an upstream member',
   );
 }

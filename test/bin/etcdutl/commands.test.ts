@@ -112,7 +112,7 @@ test("the restore of a cluster prints a command for every member, with a new tok
 
 test("commands that have no use here explain why", async () => {
   const refused: readonly (readonly [words: string, exit: number, said: RegExp])[] = [
-    ["backup --data-dir d --backup-dir b", 1, /this etcd keeps no v2 data/],
+    ["backup --data-dir d --backup-dir b", 1, /to import the v2 and v3 keys/],
     ["snapshot save f", 128, /^Error: In order to download snapshot use: `etcdctl snapshot save ...`\n$/],
     ["migrate --data-dir d --target-version 3.6", 1, /etcdutl export --target-version X\.Y/],
     ["migrate --data-dir d --target-version 3.7 --force", 1, /etcdutl export --target-version/],
