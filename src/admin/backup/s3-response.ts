@@ -66,13 +66,19 @@ function formatError(xml: string, status: number): string {
   return parts.length === 0 ? `status ${status}` : parts.join(": ");
 }
 
-const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+const entities = new Map<string, string>([
+  ["amp", "&"],
+  ["lt", "<"],
+  ["gt", ">"],
+  ["quot", '"'],
+  ["apos", "'"],
+]);
 
 /** The text of the first element with this name; empty if there is none. */
 export function findElement(xml: string, name: string): string {
   const text = new RegExp(`<${name}(?: [^>]*)?>([^<]*)</${name}>`).exec(xml)?.[1] ?? "";
   return text.replace(/&(#x?[0-9a-fA-F]+|\w+);/g, (whole, entity: string) => {
-    if (!entity.startsWith("#")) return entities[entity] ?? whole;
+    if (!entity.startsWith("#")) return entities.get(entity) ?? whole;
     const digits = entity.slice(1);
     return String.fromCodePoint(Number(digits.startsWith("x") ? `0${digits}` : digits));
   });

@@ -6,7 +6,7 @@ import { ClientError, type UnaryCaller } from "../../client/light/index.ts";
 import { type CliInvocation, type Command, FlagValues, QuietExit, TextOutput } from "../../platform/cli/index.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
-import { checkDatascale, checkPerf, type WriteLoad, writeLoad } from "./check.ts";
+import { checkDatascale, checkPerf, checkPerformance, type WriteLoad, writeLoad } from "./check.ts";
 import { check } from "./commands/cluster.ts";
 import type { CommandConfig } from "./connection.ts";
 
@@ -199,4 +199,9 @@ test("an interruption ends the load", async () => {
   };
   await writeLoad(load([fakeCaller(seen)], { signal: interrupted.signal, onWrite }));
   assert.equal(seen.length, 5);
+});
+
+test("the name of an inherited property is not a load", async (t) => {
+  const { invocation } = invoke("perf", (await serve(t)).server, { load: "constructor" });
+  await assert.rejects(checkPerformance(invocation), /unknown load option constructor/);
 });

@@ -184,16 +184,16 @@ async function residentBytes(clientOptions: ClientOptions, { stdout }: CliIo, wh
 
 type LoadName = "s" | "m" | "l" | "xl";
 
-const names: Readonly<Record<string, LoadName>> = {
-  s: "s",
-  small: "s",
-  m: "m",
-  medium: "m",
-  l: "l",
-  large: "l",
-  xl: "xl",
-  xLarge: "xl",
-};
+const names = new Map<string, LoadName>([
+  ["s", "s"],
+  ["small", "s"],
+  ["m", "m"],
+  ["medium", "m"],
+  ["l", "l"],
+  ["large", "l"],
+  ["xl", "xl"],
+  ["xLarge", "xl"],
+]);
 
 interface PerfLoad {
   readonly clients: number;
@@ -227,7 +227,7 @@ const datascaleValueBytes = 512;
 /** @throws {CliError} */
 function parseLoadName(flags: FlagValues): LoadName {
   const text = flags.text("load");
-  const name = names[text];
+  const name = names.get(text);
   if (name === undefined) throw new CliError(exitCodes.badFeature, `unknown load option ${text}`);
   return name;
 }

@@ -36,6 +36,7 @@ const refused: Readonly<Record<string, string>> = {
   'val("k) = "v"': 'malformed comparison: val("k) = "v"; got val("k) = ")  ""',
   'val("k") = v': 'malformed comparison: val("k") = v; got val("k") = ""',
   'val("k") == "v"': 'malformed comparison: val("k") == "v" (unknown operator ==)',
+  'val("k") toString "v"': 'malformed comparison: val("k") toString "v" (unknown operator toString)',
   'size("k") = "1"': 'malformed comparison: size("k") = "1" (unknown target size)',
   'mod("k") = "1x"': 'invalid txn compare request: mod("k") = "1x"',
   'lease("k") = "0x10"': 'invalid txn compare request: lease("k") = "0x10"',

@@ -86,12 +86,12 @@ function txnFields(text: TextOutput, response: etcdserverpb.TxnResponse): void {
 
 // Comparisons of a transaction, one per line: `mod("key") > "0"`.
 
-const results: Readonly<Record<string, etcdserverpb.CompareResult>> = {
-  "=": CompareResult.EQUAL,
-  "!=": CompareResult.NOT_EQUAL,
-  ">": CompareResult.GREATER,
-  "<": CompareResult.LESS,
-};
+const results = new Map<string, etcdserverpb.CompareResult>([
+  ["=", CompareResult.EQUAL],
+  ["!=", CompareResult.NOT_EQUAL],
+  [">", CompareResult.GREATER],
+  ["<", CompareResult.LESS],
+]);
 
 type CompareFields = (value: Buffer) => Partial<etcdserverpb.Compare>;
 
@@ -129,7 +129,7 @@ export function parseCompare(line: string): etcdserverpb.Compare {
   if (fill === undefined) {
     throw badInput(`malformed comparison: ${line} (unknown target ${target})`);
   }
-  const result = results[parsed.operator];
+  const result = results.get(parsed.operator);
   if (result === undefined) {
     throw badInput(`malformed comparison: ${line} (unknown operator ${parsed.operator})`);
   }
