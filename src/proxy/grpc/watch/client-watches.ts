@@ -87,7 +87,9 @@ export class ClientWatches {
       this.#isFull ||
       this.#parked.size > 0 ||
       this.#creating.length > 0 ||
-      [...this.#watchers.values()].some((watcher) => watcher.startRevision > revision || watcher.hub !== hub);
+      [...this.#watchers.values()].some(
+        (watcher) => watcher.startRevision > revision || watcher.hub !== hub || watcher.source?.state.kind !== "active",
+      );
     if (!isBehind) this.send(response);
   }
 
@@ -99,7 +101,10 @@ export class ClientWatches {
       else if (response.canceled) this.fail(new StatusError(StatusCode.unavailable, response.cancelReason));
       return;
     }
-    place.response = response.canceled ? response : this.#admit(watcher, response);
+    place.response = response;
+    // An earlier watch may still be pending on another hub. Clients drop whatever arrives before a watch's
+    // confirmation, so this watcher leaves its hub until its turn, and then resumes at the same revision.
+    if (place !== this.#creating[0]) watcher.hub?.remove(watcher);
     this.#sendCreated();
     if (this.#hasRoom) this.#call.resume();
   }
@@ -183,6 +188,7 @@ export class ClientWatches {
     }
     if (watcher.id === 0n) watcher.id = this.#freeId();
     this.#watchers.set(watcher.id, watcher);
+    if (watcher.source === undefined) this.#join(watcher);
     return WatchResponse.create({ ...response, watchId: watcher.id });
   }
 
@@ -205,9 +211,12 @@ export class ClientWatches {
   #sendCreated(): void {
     for (let next = this.#creating[0]; next?.response !== undefined; next = this.#creating[0]) {
       this.#creating.shift();
-      if (next.response.canceled) this.memory.shrink(next.watcher?.bytes ?? proxyLimits.watcherBytes);
-      this.send(next.response);
-      if (next.isCanceled && !next.response.canceled) this.#cancel(next.response.watchId);
+      const { watcher } = next;
+      const response =
+        watcher === undefined || next.response.canceled ? next.response : this.#admit(watcher, next.response);
+      if (response.canceled) this.memory.shrink(watcher?.bytes ?? proxyLimits.watcherBytes);
+      this.send(response);
+      if (next.isCanceled && !response.canceled) this.#cancel(response.watchId);
     }
   }
 
