@@ -112,7 +112,7 @@ export function dial(endpoint: Endpoint): Promise<Socket> {
 }
 
 /** Either side may half-close. If one side is lost, the other is closed too. */
-function join(client: Socket, server: Socket, clock: Clock): void {
+export function join(client: Socket, server: Socket, clock: Clock): void {
   let timeout: Timer | undefined;
   const end = (): void => {
     timeout?.cancel();
@@ -130,7 +130,8 @@ function join(client: Socket, server: Socket, clock: Clock): void {
     from.once("end", onHalfClosed);
     from.once("close", () => {
       // After a clean close, the other socket stays open to flush its buffered data.
-      if (from.errored !== null || !from.readableEnded) end();
+      const isClean = from.errored === null && from.readableEnded && from.writableFinished;
+      if (!isClean || to.destroyed) end();
     });
   }
 }
