@@ -146,7 +146,7 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     logger.info("received signal; reloading the TLS files", { signal: "SIGHUP" });
     void reloadFiles(cluster, flags.text("cert"), logger);
     tls?.reload().catch((error: unknown) => {
-      logger.error("cannot reloaded the TLS files", { error: String(error) });
+      logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
