@@ -21,7 +21,7 @@ interface SessionsOptions {
 export class Sessions {
   readonly #options: SessionsOptions;
   readonly #session = randomBytes(32).toString("base64url");
-  #lastWrong: Promise<void> = Promise.resolve();
+  #lastCheck = Promise.resolve(false);
   #waiting = 0;
 
   constructor(options: SessionsOptions) {
@@ -45,8 +45,8 @@ export class Sessions {
     const isForm = request.method === "POST";
     const given = isForm ? await formPassword(request) : request.query.get("password");
     if (given === null) return form(401, "");
-    if (isEqual(given, this.#options.password)) return this.#startSession(request);
-    return (await this.#delay()) ? form(401, "Wrong password.") : form(429, "Too many attempts. Try again later.");
+    if (this.#waiting >= waitingMax) return form(429, "Too many attempts. Try again later.");
+    return (await this.#checkInTurn(given)) ? this.#startSession(request) : form(401, "Wrong password.");
   }
 
   get #cookie(): string {
@@ -68,14 +68,17 @@ export class Sessions {
     };
   }
 
-  async #delay(): Promise<boolean> {
-    if (this.#waiting >= waitingMax) return false;
+  /** The right password waits for its turn too. Otherwise, any guess without a prompt reply would be known as wrong. */
+  #checkInTurn(given: string): Promise<boolean> {
+    const { password, clock } = this.#options;
     this.#waiting += 1;
-    const pause = () => new Promise<void>((resolve) => void this.#options.clock.after(wrongPauseMs, resolve));
-    this.#lastWrong = this.#lastWrong.then(pause);
-    await this.#lastWrong;
-    this.#waiting -= 1;
-    return true;
+    this.#lastCheck = this.#lastCheck.then(async () => {
+      const isRight = isEqual(given, password);
+      if (!isRight) await new Promise<void>((resolve) => void clock.after(wrongPauseMs, resolve));
+      this.#waiting -= 1;
+      return isRight;
+    });
+    return this.#lastCheck;
   }
 }
 
