@@ -320,6 +320,20 @@ test("an export can be imported elsewhere, after a preview of what it overwrites
   assert.equal(await storedValue("/in/a"), "1");
 });
 
+test("choosing another file to import discards the preview of the first", async () => {
+  await shared.open("/keys/prefix/%2Fchosen%2F");
+  await shared.button("Import …").click();
+  for (const value of ["first", "second"]) {
+    const buffer = Buffer.from(JSON.stringify({ prefix: "/chosen/", keys: [{ key: "/chosen/a", value }] }));
+    await shared.page.getByLabel("File").setInputFiles({ name: `${value}.json`, mimeType: "application/json", buffer });
+    await shared.button("Preview").click();
+    await shared.page.getByText("1 key will be created").waitFor();
+  }
+  await shared.button("Import").click();
+  await shared.page.getByText("1 key written.").waitFor();
+  assert.equal(await storedValue("/chosen/a"), "second");
+});
+
 test("a new key may have any bytes, and one that exists is not overwritten", async () => {
   await shared.open("/keys");
   await shared.button("New key").click();

@@ -48,7 +48,7 @@ export function CopyDialog({ range, from, isMove, onClose, onChange }: CopyDialo
     <Dialog title={isMove ? t.renameTitle : t.copyTitle} onClose={onClose}>
       <TransferForm
         plan={isReady ? plan : undefined}
-        input={text}
+        inputs={[text]}
         actionLabel={isMove ? t.rename : t.copy}
         atOnce={moveAtOnce}
         finish={isMove ? deleteOld : undefined}

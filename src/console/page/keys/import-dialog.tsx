@@ -53,7 +53,7 @@ export function ImportDialog({ prefix, onClose, onChange }: ImportDialogProps) {
     <Dialog title={t.importTitle} onClose={onClose}>
       <TransferForm
         plan={read !== undefined && to !== undefined ? plan : undefined}
-        input={`${text} ${read?.keys.length}`}
+        inputs={[text, file]}
         actionLabel={t.import}
         onClose={onClose}
         onChange={onChange}

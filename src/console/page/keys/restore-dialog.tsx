@@ -27,7 +27,7 @@ export function RestoreDialog({ prefix, onClose, onChange }: RestoreDialogProps)
     <Dialog title={t.restoreTitle} onClose={onClose}>
       <TransferForm
         plan={isNumber ? plan : undefined}
-        input={text}
+        inputs={[text]}
         actionLabel={t.restore}
         onClose={onClose}
         onChange={onChange}

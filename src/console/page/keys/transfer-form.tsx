@@ -16,8 +16,8 @@ interface TransferFormProps {
   readonly children: ComponentChildren;
   /** What to write; undefined while the input is not complete. */
   readonly plan: (() => Promise<PendingPutPages>) | undefined;
-  /** Changing this invalidates the preview. */
-  readonly input: string;
+  /** The values that the plan depends on. Changing one invalidates the preview. */
+  readonly inputs: readonly unknown[];
   readonly actionLabel: string;
   /** Runs after the writes, and returns a note for the report. @param isWhole no key was skipped */
   readonly finish?: ((isWhole: boolean) => Promise<string | undefined>) | undefined;
@@ -46,7 +46,7 @@ export function TransferForm(props: TransferFormProps) {
   useEffect(() => {
     running.current.abort();
     setStep({ kind: "input" });
-  }, [props.input]);
+  }, props.inputs);
 
   const attempt = async (work: (signal: AbortSignal) => Promise<void>) => {
     const stop = new AbortController();
