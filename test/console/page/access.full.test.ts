@@ -78,6 +78,9 @@ test("root checks a user's permissions and sees the reason", async () => {
   await page.getByRole("radio", { name: "keys with prefix" }).check();
   await page.getByLabel("Prefix", { exact: true }).fill("/t");
   await page.getByText("Denied: no role grants access starting at /t.").waitFor();
+  await page.getByLabel("Prefix", { exact: true }).fill("\\");
+  await page.getByText("Invalid escape sequence").waitFor();
+  await page.getByLabel("Prefix", { exact: true }).fill("/t");
   await page.getByRole("radio", { name: "write" }).check();
   await page.getByText("Denied: none of the user's roles grants this permission.").waitFor();
 });

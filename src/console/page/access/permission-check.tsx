@@ -18,7 +18,7 @@ export function PermissionCheck({ accounts }: { readonly accounts: Accounts }) {
   const parsed = parseBytes(text);
   const key = parsed.kind === "bytes" ? parsed.bytes : undefined;
   const isReady = key !== undefined && (key !== "" || extent === "prefix");
-  const range = { key: key || ("\0" as ByteText), end: extent === "prefix" ? prefixEnd(key!) : undefined };
+  const range = { key: key || ("\0" as ByteText), end: isReady && extent === "prefix" ? prefixEnd(key) : undefined };
   return (
     <section class="card question" aria-label={t.permissionCheckTitle}>
       <h2>{t.permissionCheckTitle}</h2>
