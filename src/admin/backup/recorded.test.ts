@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { appendFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -7,6 +7,7 @@ import { mvccpb } from "../../wire/protobuf/index.ts";
 import { createBackupEntry } from "./backup-directory.ts";
 import { backupStem, type ChangeFrame, ChangeWriter, changeFilePath, readFrames } from "./change-file.ts";
 import { choosePoint, type RestoreTarget } from "./recorded.ts";
+import { findResumePosition } from "./resume-position.ts";
 import { writeClusterState } from "./state-files.ts";
 
 const noon = Date.UTC(2030, 5, 15, 12);
@@ -216,4 +217,25 @@ test("the backup of a member without a quorum is the latest only if its revision
   assert.deepEqual(await addStale(7, 8), [15, 15]);
   assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 11 }), [10, 11]);
   assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 15 }), [15, 15]);
+});
+
+test("after a new backup, the recorder reads only the files from that backup's revision on", async (t) => {
+  const directory = await directoryWith(t);
+  const previous = backupStem(createBackupEntry(new Date(noon), 10).name);
+  const path = (firstRevision: number) => changeFilePath(directory, { backup: previous, firstRevision });
+  // Reading this one would fail.
+  await mkdir(path(11));
+  for (const after of [20, 22]) {
+    const writer = await ChangeWriter.create(path(after + 1), { kind: "begin", clusterId: 1n, after });
+    await writer.append([changes(seconds(after), [after + 1, after + 2])]);
+    await writer.close();
+  }
+  const backup = createBackupEntry(new Date(seconds(21)), 21);
+  const { file } = await findResumePosition(directory, { backup, historySinceMs: 0 });
+  const frames = await Array.fromAsync(readFrames(file!.path));
+  const events = frames.flatMap(({ frame }) => (frame.kind === "changes" ? frame.events : []));
+  assert.deepEqual(
+    events.map(({ kv }) => kv!.modRevision),
+    [22, 23, 24],
+  );
 });

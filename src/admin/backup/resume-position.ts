@@ -25,7 +25,11 @@ export async function findResumePosition(
   const files = await listChangeFiles(directory);
   const newest = files.findLast((file) => file.backup === stem);
   if (newest !== undefined) return readPosition(join(directory, newest.name), newest.firstRevision);
-  const paths = selectPreviousFiles(files, { backup, historySinceMs }).map(({ name }) => join(directory, name));
+  const previous = selectPreviousFiles(files, { backup, historySinceMs });
+  // Nothing is recorded meanwhile, so reading a whole day of changes could let a compaction cause a gap. The backup has
+  // everything that earlier files have, including the leases that are still in use.
+  const first = previous.findLastIndex(({ firstRevision }) => firstRevision <= backup.revision);
+  const paths = previous.slice(Math.max(first, 0)).map(({ name }) => join(directory, name));
   const carried = await carryOver(paths, { directory, backup });
   if (carried !== undefined) return readPosition(carried, backup.revision + 1);
   return { last: backup.revision, lastEvents: [], file: undefined };

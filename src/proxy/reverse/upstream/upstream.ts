@@ -334,6 +334,8 @@ export class Upstream {
 
   /** Refreshes the positions of an equal share of the streams on each probe. */
   #refreshPositions(): void {
+    // An iterator that does not advance keeps every table that its Set has had since.
+    if (this.movables.size === 0) this.#refreshCursor = this.movables.values();
     this.#dueStreams += this.movables.size / upstreamLimits.progressProbes;
     for (; this.#dueStreams >= 1; this.#dueStreams--) {
       let next = this.#refreshCursor.next();
