@@ -59,6 +59,12 @@ export class Load {
     return (await Promise.all(flows)).flat();
   }
 
+  /** @returns a token for other clients */
+  async logIn(): Promise<string> {
+    const request = etcdserverpb.AuthenticateRequest.create({ name: appUser.user, password: appUser.password });
+    return (await this.#call(services["etcdserverpb.Auth"].Authenticate, request)).token;
+  }
+
   /** As in Kubernetes, each compaction keeps the history since the one before. */
   async compact(): Promise<void> {
     const revision = BigInt(this.#nextCompaction);

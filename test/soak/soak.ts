@@ -28,8 +28,8 @@ const visitsPerSecond = 8;
 /** Each quarter of the run has the same disturbances. Together, the renewals stay within the lifetime of the CA. */
 const cycles = 8;
 const renewalDays = 250;
-/** Long enough that the killed member needs a snapshot from the leader. */
-const downMs = 30_000;
+/** At the full rate, the leader drops entries that the killed member lacks in this time, and has to send a snapshot. */
+const downMs = 200_000;
 
 const tolerances = {
   "memory, MiB": { share: 0.1, amount: 16 },
@@ -51,7 +51,7 @@ export async function soak(site: Site, options: SoakOptions): Promise<void> {
   const watched = <T>(work: Promise<T>) => Promise.race([work, load.failed]);
   await watched(load.fill().then(() => backUp(m1)));
   const env = { ...process.env, ...m1.env, ...listBackupSettings(m1) };
-  const recorder = new EtcdProcess([...site.command("etcdctl"), "backup", "--follow"], { env, log: m1.log });
+  const recorder = new EtcdProcess([...site.command("etcdctl"), "backup", "--follow"], { env });
   cleanup.defer(async () => void (await recorder.kill()));
   const pids = { m1: m1.pid, proxy: site.proxy.pid, recorder: recorder.child.pid! };
   const [samples] = await watched(Promise.all([measure(site, { ...options, load, pids }), disturb(site, options)]));
@@ -67,6 +67,7 @@ export async function soak(site: Site, options: SoakOptions): Promise<void> {
     async () => (await lastRecorded(m1.at("backups"))) >= revision,
     hangTimeout,
   );
+  assert.doesNotMatch(recorder.log.text, /taking a new backup/, "the recorded changes have a gap");
   console.log(`No write or event of ${revision} revisions is lost. Medians of each quarter:`);
   assert.deepEqual(reportTrends(samples), [], "these measurements trend upwards");
 }
@@ -77,12 +78,14 @@ async function measure(
 ): Promise<Sample[]> {
   const samples: Sample[] = [];
   const hosts = [...site.members, site.proxy];
+  let token = "";
   const visits = { served: 0, failed: 0 };
   const visitNext = async (n: number): Promise<void> => {
     const host = hosts[n % hosts.length]!;
-    visits[(await visit(host, host === site.proxy ? "proxy" : "member")) ? "served" : "failed"]++;
+    visits[(await visit(host, host === site.proxy ? token : undefined)) ? "served" : "failed"]++;
   };
   for (const endMs = performance.now() + minutes * 60_000; performance.now() < endMs; ) {
+    token = await load.logIn();
     const compacts = samples.length % samplesPerCompaction === 0;
     const [latenciesMs] = await Promise.all([
       load.run(sampleSeconds, rate),
@@ -107,7 +110,9 @@ async function measure(
           .join("; "),
       );
   }
-  assert.ok(visits.served > visits.failed, `only ${visits.served} short-lived clients were served`);
+  console.log(`${visits.served} short-lived clients were served, and ${visits.failed} were not`);
+  // A quarter of them use the proxy. Fewer than that find their member down.
+  assert.ok(visits.served > 4 * visits.failed, "too few short-lived clients were served");
   return samples;
 }
 
@@ -131,11 +136,17 @@ async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
     await waitFor(0.1);
     await site.waitUntilHealthy();
     const victim = site.members[1 + (cycle % 2)]!;
+    // m2 is killed as the leader, and m3 as a follower. Otherwise m1 leads, so that its load is the same in each quarter.
+    await moveLeader(site, cycle % 2 === 0 ? victim : m1);
     console.log(`killing ${victim.name}`);
     await victim.kill();
+    await moveLeader(site, m1);
     await pause(Math.min(downMs, cycleMs / 4));
+    const from = victim.log.end;
     victim.start();
     await site.waitUntilHealthy();
+    const hasSnapshot = await victim.log.shows(/applied snapshot/, { from, isOver: () => true });
+    console.log(`${victim.name} has caught up from ${hasSnapshot ? "a snapshot" : "the log"}`);
     await waitFor(0.5);
     await backUp(m1);
     await waitFor(0.8);
@@ -143,11 +154,22 @@ async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
   }
 }
 
+async function moveLeader({ members }: Site, target: Host): Promise<void> {
+  const endpoints = members.flatMap(({ isRunning, clientUrl }) => (isRunning ? [clientUrl] : [])).join();
+  const move = async (): Promise<boolean> => {
+    const { stdout } = await target.tryCtl(["member", "list"]);
+    const id = new RegExp(`^(\\w+), started, ${target.name}`, "m").exec(stdout)?.[1];
+    return id !== undefined && (await target.tryCtl(["--endpoints", endpoints, "move-leader", id])).exit === 0;
+  };
+  await eventually(`${target.name} leads`, move, hangTimeout);
+}
+
 function listBackupSettings(host: Host): Record<string, string> {
   return {
     ETCD_BACKUP_MEMBER_FILE: host.at("etcd.conf"),
     ETCD_BACKUP_DIRECTORY: host.at("backups"),
     ETCD_BACKUP_CONTINUOUS: "yes",
+    ETCD_BACKUP_KEEP: "2",
   };
 }
 
