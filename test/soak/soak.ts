@@ -136,7 +136,7 @@ async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
     await waitFor(0.1);
     await site.waitUntilHealthy();
     const victim = site.members[1 + (cycle % 2)]!;
-    // m2 is killed as the leader, and m3 as a follower. Otherwise m1 leads, so that its load is the same in each quarter.
+    // m2 is killed as the leader, and m3 as a follower. Otherwise m1 leads, so its load is always the same.
     await moveLeader(site, cycle % 2 === 0 ? victim : m1);
     console.log(`killing ${victim.name}`);
     await victim.kill();
