@@ -1,5 +1,5 @@
-import { clientError } from "../../../store/apply/index.ts";
 import { type HeldHistory, isMissing, type Missing, type Reading } from "../../../store/mvcc/index.ts";
+import { rethrowForClient } from "./read-error.ts";
 import type { ReadTurns } from "./read-turns.ts";
 
 interface PacedReaderDeps {
@@ -61,8 +61,4 @@ export class PacedReader<Item> {
     };
     return turns.isUsedUp ? turns.later(takeTurn) : takeTurn();
   }
-}
-
-function rethrowForClient(error: unknown): never {
-  throw clientError(error);
 }

@@ -1,4 +1,4 @@
-import { clientError, type RangeResult, readInOrder, readLimit } from "../../../store/apply/index.ts";
+import { type RangeResult, readInOrder, readLimit } from "../../../store/apply/index.ts";
 import {
   type HeldHistory,
   heldStepBytes,
@@ -11,6 +11,7 @@ import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ReadClient } from "./large-reads.ts";
 import type { PacedReader } from "./paced-reader.ts";
 import { openRange, type ReadDeps, readLarge } from "./read.ts";
+import { rethrowForClient } from "./read-error.ts";
 
 interface PartsDeps extends ReadDeps {
   readonly client: ReadClient;
@@ -41,7 +42,7 @@ export class RangeParts {
       const isSorted = request.sortTarget !== etcdserverpb.SortTarget.KEY;
       return new RangeParts(isSorted ? await openSorted(deps, request) : openInOrder(deps, request), deps.checkAccess);
     } catch (error) {
-      throw clientError(error);
+      rethrowForClient(error);
     }
   }
 

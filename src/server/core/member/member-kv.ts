@@ -2,7 +2,6 @@ import { type Clock, etcdError } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import {
   checkComparedKeys,
-  clientError,
   type DeleteRangeResult,
   estimateCost,
   type OperationResult,
@@ -24,6 +23,7 @@ import { LargeReads, type ReadClient } from "../kv/large-reads.ts";
 import type { PacedReader } from "../kv/paced-reader.ts";
 import { RangeParts } from "../kv/range-parts.ts";
 import { readRange } from "../kv/read.ts";
+import { rethrowForClient } from "../kv/read-error.ts";
 import { readTxn } from "../kv/read-txn.ts";
 import { RequestTimer, RequestTimers } from "../kv/request-timer.ts";
 import { withRevisionChecks } from "../kv/revision-checks.ts";
@@ -176,7 +176,7 @@ export class MemberKv {
       const result = this.#timers.storeRead.measure(clock.monotonicMs(), () => readRange(deps, request));
       return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
     } catch (error) {
-      throw clientError(error);
+      rethrowForClient(error);
     }
   }
 
@@ -264,8 +264,4 @@ function isReadOnly(request: etcdserverpb.TxnRequest): boolean {
 
 function isSerializable(request: etcdserverpb.TxnRequest): boolean {
   return [...request.success, ...request.failure].every((op) => op.requestRange?.serializable);
-}
-
-function rethrowForClient(error: unknown): never {
-  throw clientError(error);
 }

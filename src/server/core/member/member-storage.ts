@@ -1,8 +1,9 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import type { Histogram } from "../../../platform/host/index.ts";
-import { clampToNumber, clientError } from "../../../store/apply/index.ts";
+import { clampToNumber } from "../../../store/apply/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
 import type { PeerHash } from "../../peer/index.ts";
+import { rethrowForClient } from "../kv/read-error.ts";
 import { emptyStoreBytes, emptyStoreInUseBytes } from "../options/limits.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 
@@ -74,8 +75,4 @@ export class MemberStorage {
     histogram.observe((clock.monotonicMs() - startMs) / 1_000);
     return result;
   }
-}
-
-function rethrowForClient(error: unknown): never {
-  throw clientError(error);
 }

@@ -1,8 +1,8 @@
 import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
 import type { ConfState } from "../../../raft/index.ts";
-import { clientError } from "../../../store/apply/index.ts";
 import type { BackendSnapshot } from "../../../store/backend/index.ts";
 import { planStoreImage, type StoreImage } from "../../../store/snapshot/index.ts";
+import { rethrowForClient } from "../kv/read-error.ts";
 import { clientSnapshotPauseMs, clientSnapshotSliceMs, clientSnapshotsMax } from "../options/limits.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 
@@ -101,7 +101,7 @@ class OpenSnapshot implements ClientSnapshot {
       this.#image = image;
       return image.sizeBytes;
     } catch (error) {
-      throw clientError(error);
+      rethrowForClient(error);
     }
   }
 
@@ -112,7 +112,7 @@ class OpenSnapshot implements ClientSnapshot {
         await this.#pause();
       }
     } catch (error) {
-      throw clientError(error);
+      rethrowForClient(error);
     }
   }
 
