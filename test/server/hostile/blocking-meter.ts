@@ -2,6 +2,7 @@
 // else does not count, nor do V8's garbage collections, which depend on the size of the heap and not on what is done in
 // an iteration.
 import { PerformanceObserver, performance } from "node:perf_hooks";
+import { sampledCpuMs, samplePeriodMs } from "./sampled-cpu-time.ts";
 
 /**
  * The goal is 10 ms. The largest requests take up to 31 ms, and the same work twice as long on a busy machine as on a
@@ -19,16 +20,16 @@ interface Iteration {
   readonly cpuMs: number;
 }
 
-function threadCpuMs(): number {
+function readClocks(): { readonly ms: number; readonly cpuMs: number; readonly sampledMs: number } {
   const { user, system } = process.threadCpuUsage();
-  return (user + system) / microsecondsPerMs;
+  return { ms: performance.now(), cpuMs: (user + system) / microsecondsPerMs, sampledMs: sampledCpuMs() };
 }
 
 export class BlockingMeter {
   readonly #observer = new PerformanceObserver((list) => this.#pauses.push(...list.getEntries()));
   #pauses: PerformanceEntry[] = [];
   #iterations: Iteration[] = [];
-  #last = { ms: performance.now(), cpuMs: threadCpuMs() };
+  #last = readClocks();
 
   constructor() {
     this.#observer.observe({ entryTypes: ["gc"] });
@@ -36,8 +37,9 @@ export class BlockingMeter {
 
   /** To be called once in each iteration. */
   tick(): void {
-    const now = { ms: performance.now(), cpuMs: threadCpuMs() };
-    const cpuMs = now.cpuMs - this.#last.cpuMs;
+    const now = readClocks();
+    // Continuous work exceeds its sampled time by less than one period. Anything more is a pause of the virtual CPU.
+    const cpuMs = Math.min(now.cpuMs - this.#last.cpuMs, now.sampledMs - this.#last.sampledMs + samplePeriodMs);
     if (cpuMs > longMs) this.#iterations.push({ fromMs: this.#last.ms, toMs: now.ms, cpuMs });
     this.#last = now;
   }
