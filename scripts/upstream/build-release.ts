@@ -2,10 +2,10 @@
 // programs.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { cacheDirectory } from "./build-upstream.ts";
+import { cacheDirectory, moveIntoCache } from "./build-upstream.ts";
 
 const root = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
@@ -35,7 +35,7 @@ export async function buildRelease(commit: string): Promise<string> {
       await run("git", ["archive", "--output", archive, commit], { cwd: root });
       await run("tar", ["--extract", "--file", archive], { cwd: work });
       await run("npm", ["run", "build"], { cwd: work });
-      await rename(join(work, "dist"), directory);
+      moveIntoCache(join(work, "dist"), directory);
     } finally {
       await rm(work, { recursive: true, force: true });
     }

@@ -3,7 +3,7 @@ import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { buildUpstream } from "./build-upstream.ts";
+import { buildUpstream, moveIntoCache } from "./build-upstream.ts";
 
 async function withEnvironment(t: TestContext, path: string): Promise<string> {
   const cache = await temporaryDirectory(t);
@@ -25,6 +25,17 @@ test("an existing build is reused", async (t) => {
   const cache = await withEnvironment(t, "/nowhere");
   await mkdir(join(cache, "3.6.16"));
   assert.equal(buildUpstream("3.6.16"), join(cache, "3.6.16"));
+});
+
+test("if two processes build the same programs, both succeed and the first build is kept", async (t) => {
+  const cache = await temporaryDirectory(t);
+  const directory = join(cache, "3.6.16");
+  assert.throws(() => moveIntoCache(join(cache, "missing"), directory), { code: "ENOENT" });
+  for (const name of ["first", "second"]) {
+    await mkdir(join(cache, name, name), { recursive: true });
+    moveIntoCache(join(cache, name), directory);
+  }
+  assert.deepEqual(await readdir(directory), ["first"]);
 });
 
 test("an invalid version is rejected, and named in the error", () => {

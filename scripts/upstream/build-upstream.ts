@@ -22,6 +22,18 @@ export function upstreamDirectory(version: string): string {
   return join(cacheDirectory(), version);
 }
 
+/**
+ * Renames a complete build to its directory in the cache. Test files run in parallel, so another process may have built
+ * the same meanwhile. Its build is kept, because it may be in use.
+ */
+export function moveIntoCache(built: string, directory: string): void {
+  try {
+    renameSync(built, directory);
+  } catch (error) {
+    if (!existsSync(directory)) throw error;
+  }
+}
+
 /** @throws {Error} With Go's output, if it fails. */
 function go(directory: string, args: readonly string[]): string {
   const env = { ...process.env, GOFLAGS: "-mod=mod" };
@@ -84,7 +96,7 @@ function buildOnce(name: string, build: (work: string) => void): string {
     // accepted.
     writeFileSync(join(work, "go.mod"), "module official\n");
     build(work);
-    renameSync(join(work, "built"), directory);
+    moveIntoCache(join(work, "built"), directory);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }

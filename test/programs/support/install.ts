@@ -1,10 +1,11 @@
 // Installs programs of other projects with micromamba, once, into ~/.cache/etcd-appliance/programs.
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { mkdir, open, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { runToSuccess } from "./run-to-success.ts";
 
 const installWithinMs = 10 * 60_000;
@@ -31,11 +32,28 @@ export async function install(packages: Packages): Promise<string | undefined> {
   if (existsSync(marker)) return bin;
   if (spawnSync("micromamba", ["--version"]).status !== 0) return undefined;
 
-  await rm(prefix, { recursive: true, force: true });
-  const options = { timeoutMs: installWithinMs };
-  const create = ["create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"];
-  await runToSuccess(["micromamba", ...create, ...conda], options);
-  if (pip.length > 0) await runToSuccess([join(bin, "python"), "-m", "pip", "install", "--quiet", ...pip], options);
-  await writeFile(marker, "");
+  await withLock(`${prefix}.lock`, async () => {
+    if (existsSync(marker)) return;
+    await rm(prefix, { recursive: true, force: true });
+    const options = { timeoutMs: installWithinMs };
+    const channel = ["--override-channels", "--channel", "conda-forge"];
+    await runToSuccess(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, ...channel, ...conda], options);
+    if (pip.length > 0) await runToSuccess([join(bin, "python"), "-m", "pip", "install", "--quiet", ...pip], options);
+    await writeFile(marker, "");
+  });
   return bin;
+}
+
+/** Test files run in parallel, and one must not delete an environment that another is still installing. */
+async function withLock(path: string, work: () => Promise<void>): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  const file = await open(path, "w");
+  try {
+    // The lock belongs to the open file, so it outlives `flock` and ends when this process closes the file or dies.
+    const [status] = await once(spawn("flock", ["0"], { stdio: [file.fd, "ignore", "inherit"] }), "exit");
+    if (status !== 0) throw new Error(`cannot lock ${path}`);
+    await work();
+  } finally {
+    await file.close();
+  }
 }
