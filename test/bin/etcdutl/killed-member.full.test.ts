@@ -8,6 +8,7 @@ import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { waitForPreviousChange } from "../../support/cluster/previous-change.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -112,7 +113,9 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
       client.ask(MemberAdd, MemberAddRequest.create({ peerUrls: [peerUrl], isLearner: true }));
     for (let n = 0; n < 12; n++) await client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
     const { member } = await add("http://127.0.0.1:1");
+    await waitForPreviousChange(client);
     await client.ask(MemberRemove, MemberRemoveRequest.create({ id: member!.id }));
+    await waitForPreviousChange(client);
     kept = (await add("http://127.0.0.1:2")).member!.id;
   });
   const members = await first.client.members();

@@ -7,6 +7,7 @@ import { upstreamEtcdctl } from "../upstream.ts";
 import { eventually } from "./eventually.ts";
 import { ClusterMember, type MemberKind, type MemberSpec } from "./member.ts";
 import { agreedLeader, statusOf } from "./observe.ts";
+import { waitForPreviousChange } from "./previous-change.ts";
 
 const { AlarmAction, AlarmRequest, MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest, MoveLeaderRequest } =
   etcdserverpb;
@@ -273,6 +274,7 @@ export class Cluster {
       const others = this.running.filter((member) => member !== except && member.id !== 0n);
       const member = others[asked++ % others.length];
       if (member === undefined) throw new Error("no member to ask");
+      if (this.running.some(({ isUpstream }) => isUpstream)) await waitForPreviousChange(member.client);
       try {
         return { answer: await ask(member.client) };
       } catch (rejection) {
