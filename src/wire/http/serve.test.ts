@@ -118,3 +118,18 @@ test("pipelined requests are served one at a time", async (t) => {
   assert.equal((await textUntilClosed(client)).match(/\/(a|last);/g)?.length, 21);
   assert.equal(runningMax, 1);
 });
+
+for (const hasLines of [true, false]) {
+  test(`pieces that are ready together are separate chunks, ${hasLines ? "with" : "without"} hasLines`, async (t) => {
+    // These exceed the socket's high water mark several times, so the response also has to wait for "drain".
+    const lines = Array.from({ length: 300 }, (_, n) => `${String(n).padEnd(1_000)}\n`);
+    async function* body() {
+      yield* lines;
+    }
+    const { client } = await connected(t, async () => ({ status: 200, headers: {}, body: body(), hasLines }));
+    client.write("GET / HTTP/1.1\r\nHost: x\r\n\r\nGET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+    const chunks = [...(await textUntilClosed(client)).matchAll(/\r\n[\da-f]+\r\n([^\r]+)/g)].map(([, chunk]) => chunk);
+    assert.equal(chunks.length, 2 * lines.length);
+    assert.deepEqual(chunks, [...lines, ...lines]);
+  });
+}

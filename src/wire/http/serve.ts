@@ -254,10 +254,21 @@ async function sendHttp1(
   outgoing.flushHeaders();
   for await (const piece of hasLines ? wholeLines(body, { memory }) : body) {
     if (outgoing.destroyed) return;
+    keepChunksSeparate(outgoing);
     const hasRoom = hasLines ? writeLine(outgoing, piece as Buffer) : outgoing.write(piece);
     if (!hasRoom) await whileUnread(drained(outgoing), { memory, turns, bytes: outgoing.writableLength });
   }
   outgoing.end();
+}
+
+/**
+ * Node joins the writes of one tick into one chunk unless the socket is already corked, and some clients fail on a
+ * chunk with two messages. With the socket corked, each write is a chunk and they still share a system call.
+ */
+function keepChunksSeparate({ socket }: ServerResponse): void {
+  if (socket === null || socket.writableCorked > 0) return;
+  socket.cork();
+  process.nextTick(() => socket.uncork());
 }
 
 /** Resolves when the client has read the output or is disconnected, at the latest after `sendStallMs`. */

@@ -1,5 +1,5 @@
 // Goal: over HTTP/1.1 each message of a stream is one chunk, whatever its size, as with upstream etcd. OpenStack's
-// client parses every chunk as one message.
+// client and etcd3-py parse every chunk as one message.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startProxiedServer } from "../../proxy/reverse/support/proxied-server.ts";
@@ -10,12 +10,12 @@ import { postHead, rawConnection } from "./raw-http.ts";
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 const valueBytes = [10, 70_000, 1_000_000, 10];
 
-/** The chunks of a watch on all of the key's history, up to the one with the last event. */
-async function readChunks(endpoint: string): Promise<string[]> {
+/** The chunks of a watch stream, up to the first one that contains `last`. */
+async function readChunks(endpoint: string, watches: readonly object[], last: string): Promise<string[]> {
   const { socket, until } = rawConnection(endpoint);
-  const body = JSON.stringify({ create_request: { key: base64("k"), start_revision: 1 } });
+  const body = watches.map((watch) => JSON.stringify({ create_request: watch })).join("");
   socket.write(postHead("/v3/watch", `Content-Length: ${body.length}`) + body);
-  const text = await until(new RegExp(`"version":"${valueBytes.length}".*\\n?\\r\\n`));
+  const text = await until(new RegExp(`${last}.*\\n?\\r\\n`));
   socket.destroy();
   // JSON has no carriage returns, so the lines after the head are sizes and chunks in turn.
   const lines = text.slice(text.indexOf("\r\n\r\n") + 4).split("\r\n");
@@ -31,10 +31,19 @@ for (const kind of ["appliance", "upstream"] as const) {
       await requestJson(server.endpoint, { path: "/v3/kv/put", body });
     }
     for (const endpoint of [server.endpoint, proxy.endpoint]) {
-      const events = (await readChunks(endpoint)).flatMap((chunk) => JSON.parse(chunk).result.events ?? []);
+      const history = { key: base64("k"), start_revision: 1 };
+      const chunks = await readChunks(endpoint, [history], `"version":"${valueBytes.length}"`);
+      const events = chunks.flatMap((chunk) => JSON.parse(chunk).result.events ?? []);
       assert.deepEqual(
         events.map(({ kv }) => Buffer.from(kv.value, "base64").length),
         valueBytes,
+      );
+
+      // Small messages that are ready at the same time must not share a chunk.
+      const created = await readChunks(endpoint, Array(50).fill({ key: base64("k") }), '"watch_id":"49"');
+      assert.deepEqual(
+        created.map((chunk) => JSON.parse(chunk).result.created),
+        Array(50).fill(true),
       );
     }
   });
