@@ -9,6 +9,8 @@ import { postHead, rawConnection } from "./raw-http.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 const valueBytes = [10, 70_000, 1_000_000, 10];
+/** Their requests fit into upstream's first read of 512 bytes. It discards the rest of the body once it responds. */
+const watchCount = 10;
 
 /** The chunks of a watch stream, up to the first one that contains `last`. */
 async function readChunks(endpoint: string, watches: readonly object[], last: string): Promise<string[]> {
@@ -40,10 +42,11 @@ for (const kind of ["appliance", "upstream"] as const) {
       );
 
       // Small messages that are ready at the same time must not share a chunk.
-      const created = await readChunks(endpoint, Array(50).fill({ key: base64("k") }), '"watch_id":"49"');
+      const watches = Array(watchCount).fill({ key: base64("k") });
+      const created = await readChunks(endpoint, watches, `"watch_id":"${watchCount - 1}"`);
       assert.deepEqual(
         created.map((chunk) => JSON.parse(chunk).result.created),
-        Array(50).fill(true),
+        Array(watchCount).fill(true),
       );
     }
   });
