@@ -47,6 +47,20 @@ test("waiters are served when memory is released, the smallest connection first"
   assert.deepEqual(served, ["other", "heavy"]);
 });
 
+test("a waiter is served once its connection is back within its share, although the budget stays full", async () => {
+  const { budget, clock, connect, call } = testBudget(16 * mb);
+  call("heavy", 13 * mb);
+  const light = connect("light");
+  const earlier = call("earlier", 2 * mb, light);
+  const granted = call("waiter", 0, light).grow(mb);
+  await clock.yield();
+  assert.equal(budget.waitingCount, 1);
+  earlier.close();
+  await clock.yield();
+  assert.deepEqual([budget.waitingCount, light.bytes], [0, mb]);
+  await granted;
+});
+
 test("a wait fails after its time, at once if it can never fit, and when its call is closed", async () => {
   const { budget, clock, dropped, call } = testBudget(16 * mb);
   call("busy", 12 * mb);

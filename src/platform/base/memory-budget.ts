@@ -32,6 +32,11 @@ const checkMs = 250;
 const shareBytesMin = 2 * smallCallBytes;
 /** Essential calls are protected from being dropped up to a total of this fraction of the full budget. */
 const essentialShare = 1 / 16;
+/**
+ * An essential call may always grow by this much, which is enough to read one lease renewal. A stream with many pending
+ * renewals is not a small call, and its leases would expire while it waited.
+ */
+const essentialStepBytes = 128;
 
 /**
  * The error is shared because thousands of calls may fail in one tick, and capturing a stack trace for each would block
@@ -151,6 +156,7 @@ export class MemoryBudget implements SharedBudget {
     const total = this.#bytes + bytes;
     if (total <= this.#largeBytesMax && this.#waiters.size === 0) return true;
     if (this.#isWithinShare(reservation.account, bytes)) return true;
+    if (reservation.isEssential && bytes <= essentialStepBytes) return true;
     if (reservation.bytes + bytes > smallCallBytes) return false;
     return reservation.isEssential || total <= this.#smallBytesMax;
   }
@@ -214,16 +220,27 @@ export class MemoryBudget implements SharedBudget {
   }
 
   /**
-   * Grants memory to waiters, starting with the smallest account. It stops at the first waiter that does not fit,
-   * because smaller requests would otherwise starve that waiter.
+   * Grants memory to waiters. Those that would be admitted as new requests go first, for example because their account
+   * has shrunk to its share. The others follow, starting with the smallest account. That stops at the first waiter that
+   * does not fit, because smaller requests would otherwise starve it.
    */
   #grant(): void {
+    for (const waiters of this.#waiters.values()) {
+      for (const waiter of waiters) {
+        if (!this.admits(waiter.reservation, waiter.bytes)) break;
+        this.#serve(waiter);
+      }
+    }
     for (let waiter = this.#nextWaiter(); waiter !== undefined; waiter = this.#nextWaiter()) {
       if (this.#bytes + waiter.bytes > this.#largeBytesMax) return;
-      this.#remove(waiter);
-      waiter.reservation.charge(waiter.bytes);
-      waiter.resolve();
+      this.#serve(waiter);
     }
+  }
+
+  #serve(waiter: Waiter): void {
+    this.#remove(waiter);
+    waiter.reservation.charge(waiter.bytes);
+    waiter.resolve();
   }
 
   #nextWaiter(): Waiter | undefined {

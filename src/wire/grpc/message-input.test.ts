@@ -144,3 +144,14 @@ test("a message that is sent in part counts as stalled", () => {
     assert.equal(stream.memory.stalledSinceMs, end < 105 ? 0 : undefined);
   }
 });
+
+test("a backlog of lease renewals is read while the budget is full, but a larger message waits", () => {
+  const { input, messages, stream, call } = setUp(100_000, { budgetBytes: 2_000_000 });
+  for (let n = 0; n < 20; n++) call("heavy", 90_000);
+  stream.memory.isEssential = true;
+  const renewals = Array<Buffer>(1_000).fill(Buffer.alloc(11));
+  input.pause();
+  for (const frame of [...renewals, Buffer.alloc(20_000)].map(prefixed)) input.push(frame, 0, frame.length);
+  input.resume();
+  assert.equal(messages.length, renewals.length);
+});
