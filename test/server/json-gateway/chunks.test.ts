@@ -12,11 +12,15 @@ const valueBytes = [10, 70_000, 1_000_000, 10];
 /** Their requests fit into upstream's first read of 512 bytes. It discards the rest of the body once it responds. */
 const watchCount = 10;
 
-/** The chunks of a watch stream, up to the first one that contains `last`. */
-async function readChunks(endpoint: string, watches: readonly object[], last: string): Promise<string[]> {
-  const { socket, until } = rawConnection(endpoint);
+function watchRequest(watches: readonly object[]): string {
   const body = watches.map((watch) => JSON.stringify({ create_request: watch })).join("");
-  socket.write(postHead("/v3/watch", `Content-Length: ${body.length}`) + body);
+  return postHead("/v3/watch", `Content-Length: ${body.length}`) + body;
+}
+
+/** The chunks of a streamed response, up to the first one that contains `last`. */
+async function readChunks(endpoint: string, request: string, last: string): Promise<string[]> {
+  const { socket, until } = rawConnection(endpoint);
+  socket.write(request);
   const text = await until(new RegExp(`${last}.*\\n?\\r\\n`));
   socket.destroy();
   // JSON has no carriage returns, so the lines after the head are sizes and chunks in turn.
@@ -34,7 +38,7 @@ for (const kind of ["appliance", "upstream"] as const) {
     }
     for (const endpoint of [server.endpoint, proxy.endpoint]) {
       const history = { key: base64("k"), start_revision: 1 };
-      const chunks = await readChunks(endpoint, [history], `"version":"${valueBytes.length}"`);
+      const chunks = await readChunks(endpoint, watchRequest([history]), `"version":"${valueBytes.length}"`);
       const events = chunks.flatMap((chunk) => JSON.parse(chunk).result.events ?? []);
       assert.deepEqual(
         events.map(({ kv }) => Buffer.from(kv.value, "base64").length),
@@ -43,7 +47,7 @@ for (const kind of ["appliance", "upstream"] as const) {
 
       // Small messages that are ready at the same time must not share a chunk.
       const watches = Array(watchCount).fill({ key: base64("k") });
-      const created = await readChunks(endpoint, watches, `"watch_id":"${watchCount - 1}"`);
+      const created = await readChunks(endpoint, watchRequest(watches), `"watch_id":"${watchCount - 1}"`);
       assert.deepEqual(
         created.map((chunk) => JSON.parse(chunk).result.created),
         Array(watchCount).fill(true),
@@ -51,3 +55,21 @@ for (const kind of ["appliance", "upstream"] as const) {
     }
   });
 }
+
+test("each event of a streamed v2 wait is one chunk, also through the proxy", async (t) => {
+  const { server, proxy } = await startProxiedServer(t, "appliance", { args: ["--enable-v2"] });
+  const values = ["1", "2", "3", "x".repeat(200_000), "last"];
+  for (const value of values) {
+    const body = new URLSearchParams({ value });
+    const response = await fetch(`http://${server.endpoint}/v2/keys/k`, { method: "PUT", body });
+    assert.ok(response.ok, await response.text());
+  }
+  const request = "GET /v2/keys/k?wait=true&stream=true&waitIndex=1 HTTP/1.1\r\nHost: localhost\r\n\r\n";
+  for (const endpoint of [server.endpoint, proxy.endpoint]) {
+    const chunks = await readChunks(endpoint, request, '"value":"last"');
+    assert.deepEqual(
+      chunks.map((chunk) => JSON.parse(chunk).node.value),
+      values,
+    );
+  }
+});

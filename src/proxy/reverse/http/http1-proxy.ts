@@ -86,7 +86,7 @@ export class Http1Proxy extends Server {
     // A truncated response must not look complete.
     response.on("error", () => outgoing.destroy());
     response.on("aborted", () => outgoing.destroy());
-    if (isJsonStream(request.target.path)) pipeLines(response, outgoing, memory);
+    if (isJsonStream(request.target)) pipeLines(response, outgoing, memory);
     else pipeToClient(response, outgoing, memory);
   }
 

@@ -1,6 +1,6 @@
-// Classifies plain HTTP requests by their method and path.
+// Classifies plain HTTP requests by their method and target.
 
-import { gatewayRoutes } from "../../../wire/http/index.ts";
+import { gatewayRoutes, type RequestTarget } from "../../../wire/http/index.ts";
 import type { MethodDescriptor } from "../../../wire/protobuf/index.ts";
 import { methodAt } from "../methods.ts";
 
@@ -30,6 +30,6 @@ export function isReadRequest({ method, path, isWebsocket }: ClassifiedRequest):
 }
 
 /** Whether the response is a stream of JSON messages, one per line. */
-export function isJsonStream(path: string): boolean {
-  return streamPaths.has(path);
+export function isJsonStream({ path, query }: RequestTarget): boolean {
+  return streamPaths.has(path) || (path.startsWith("/v2/keys") && query.has("stream"));
 }
