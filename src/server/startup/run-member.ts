@@ -116,6 +116,10 @@ async function serve(
     process.exit(1);
   };
   const isNew = await checkDataDir(settings, { clock, logger });
+  // The settings for a first start would bootstrap a second cluster.
+  if (isNew && fault !== undefined) {
+    throw new Error(`Cannot repair the member: ${settings.dataDir} is empty; mount its disk, or replace the member`);
+  }
   const disks = [settings.dataDir, ...(await listPinned(settings.dataDir)), settings.walDir].filter(Boolean);
   const other = isNew ? await findOtherMember(resolution, unitFiles) : undefined;
   if (other !== undefined) throw new Error(`Cannot start: ${other.text}: ${other.remedy}`);

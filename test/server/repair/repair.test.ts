@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { stableElections } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { get, put, putRejection } from "../../support/cluster/requests.ts";
@@ -107,5 +108,19 @@ test("a single member with a damaged backend changes nothing, raises the alarm a
     m1.start();
     assert.equal((await m1.exited).code, 1);
     assert.match(m1.log.slice(from), /etcdctl restore --latest/);
+  });
+});
+
+test("a repair does not repeat --force-new-cluster", async () => {
+  await withData([appliance], async (cluster, [m1]) => {
+    await m1.stop();
+    m1.start(["--force-new-cluster", ...stableElections]);
+    await m1.ready();
+    const [m2] = [await cluster.add(appliance), await cluster.add(appliance)];
+    damageBackend(m1.dataDir);
+    await awaitRepairs(m1, 1);
+    assert.doesNotMatch(m1.log, /forcing a new cluster with only this member/);
+    await put(m2, ["after", "1"]);
+    await agreement(cluster.members);
   });
 });

@@ -23,11 +23,14 @@ import { removedError } from "./start-error.ts";
  * cannot be repaired
  */
 export async function startMember(
-  options: MemberOptions,
+  given: MemberOptions,
   deps: MemberDeps & Pick<RuntimeDeps, "repair">,
   dirs: MemberDirs,
 ): Promise<RunningMember> {
   const { clock, logger, disk, repair } = deps;
+  // A process that has restarted itself has the settings of its first start. A repair must not change the membership.
+  const { forceNewCluster: _forced, recovery: _requested, ...repeatable } = given;
+  const options: MemberOptions = repair?.deps.fault === undefined ? given : repeatable;
   const metrics = deps.metrics.etcd;
   const found = await (repair ? openOrRebuildLog(options, deps, repair) : openMemberLog(options, deps, dirs));
   const storeFiles = new StoreFiles(disk, {
