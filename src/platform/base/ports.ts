@@ -93,6 +93,8 @@ export interface Disk {
   exists(path: string): Promise<boolean>;
   /** Size of a file in bytes. */
   sizeOf(path: string): Promise<number>;
+  /** The space that this process may still use on the file system of an existing path. */
+  freeBytes(path: string): Promise<number>;
   /** Creates the directory and its parents; mode 0700. No error if it exists. */
   makeDirectory(path: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;

@@ -6,6 +6,7 @@ import {
   type Disk,
   type DiskEntry,
   type DiskFile,
+  isMissingFile,
   memoryPageBytes,
   type OpenMode,
   pageAlignedBlocks,
@@ -177,16 +178,12 @@ class HostFile implements DiskFile {
   }
 }
 
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "ENOENT";
-}
-
 async function exists(path: string): Promise<boolean> {
   try {
     await promises.stat(path);
     return true;
   } catch (error) {
-    if (isMissing(error)) return false;
+    if (isMissingFile(error)) return false;
     throw error;
   }
 }
@@ -221,6 +218,10 @@ export function hostDisk({ hasCachedReads = false }: HostDiskOptions = {}): Disk
     exists,
     async sizeOf(path) {
       return (await promises.stat(path)).size;
+    },
+    async freeBytes(path) {
+      const { bavail, bsize } = await promises.statfs(path);
+      return bavail * bsize;
     },
     async makeDirectory(path) {
       await promises.mkdir(path, { recursive: true, mode: directoryMode });

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import type { Clock } from "../../platform/base/index.ts";
+import { type Clock, withReadRetries } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   hostDisk,
@@ -45,7 +45,7 @@ export async function openMember(
   const store = join(dataDir, storeDir);
   const logger = deps.log.logger("server");
   const credentials = await openCredentials(settings, { clock: deps.clock, logger });
-  const syncedDisk = hostDisk({ hasCachedReads: true });
+  const syncedDisk = withReadRetries(hostDisk({ hasCachedReads: true }), deps.clock);
   const disk = settings.unsafeNoFsync ? withoutFsync(syncedDisk) : syncedDisk;
   const wal = walDir === "" ? join(dataDir, "member", "wal") : walDir;
   const dirs = { wal, snap: join(dataDir, "member", "snap"), store };

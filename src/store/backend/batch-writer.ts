@@ -1,5 +1,4 @@
-import type { Clock } from "../../platform/base/index.ts";
-import { isDiskFull } from "./disk-full.ts";
+import { type Clock, isDiskFull } from "../../platform/base/index.ts";
 import type { LevelOperation, LevelPort } from "./level-port.ts";
 import type { SegmentChanges } from "./segments/segment-log.ts";
 

@@ -1,9 +1,8 @@
 import { readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Level } from "level";
-import type { Clock } from "../../platform/base/index.ts";
+import { type Clock, isDiskFull } from "../../platform/base/index.ts";
 import { copyDatabase } from "./copy-database.ts";
-import { isDiskFull } from "./disk-full.ts";
 import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "./level-port.ts";
 import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
 

@@ -12,12 +12,6 @@ export class WalError extends Error {
   }
 }
 
-/** Whether the system rejected a write because the disk or quota is full. */
-export function isDiskFull(error: unknown): boolean {
-  const code = error instanceof Error && "code" in error ? error.code : undefined;
-  return code === "ENOSPC" || code === "EDQUOT";
-}
-
 /** What is wrong with a WAL or a snapshot file on disk. */
 export type CorruptionCode =
   | "bad-frame"

@@ -1,7 +1,7 @@
 // The write-ahead log, in etcd's own format.
 export { createWal } from "./create-wal.ts";
 export { moveLogAside, removeLogAside, salvageMetadata } from "./damaged-log.ts";
-export { isDiskFull, WalCorruptionError, WalError, WalMissingError } from "./errors.ts";
+export { WalCorruptionError, WalError, WalMissingError } from "./errors.ts";
 export type { WalWrite } from "./log-writer.ts";
 export { encodeSnapshot, readSnapshot } from "./messages.ts";
 export { newestSnapshot } from "./newest-snapshot.ts";

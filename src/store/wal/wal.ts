@@ -8,11 +8,12 @@ import {
   type Clock,
   type Disk,
   type DiskFile,
+  isDiskFull,
   type Logger,
   type ReadOnlyDisk,
 } from "../../platform/base/index.ts";
 import type { HardState } from "../../raft/index.ts";
-import { isDiskFull, WalError } from "./errors.ts";
+import { WalError } from "./errors.ts";
 import { recordTypes } from "./frame.ts";
 import { pendingBytesMax, runBytesDefault, segmentBytesDefault, unsyncedBytesMax } from "./limits.ts";
 import { LogWriter, type WalWrite } from "./log-writer.ts";

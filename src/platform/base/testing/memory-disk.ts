@@ -1,5 +1,6 @@
 // A disk in memory that crashes on request, fails on request, fills up and can be slow: the Disk port for tests and
 // simulations. Paths are absolute, with forward slashes.
+import { constants } from "node:os";
 import { dirname } from "node:path/posix";
 import { assert } from "../assert.ts";
 import type { Disk, DiskEntry, DiskFile, OpenMode, Random } from "../ports.ts";
@@ -76,7 +77,8 @@ function powerCut(crash: Exclude<CrashOptions, { readonly unsynced: "kept" }>): 
 }
 
 function systemError(code: string, path: string): NodeJS.ErrnoException {
-  return Object.assign(new Error(`${code}: simulated, '${path}'`), { code, path });
+  const errno = -((constants.errno as Record<string, number>)[code] ?? 0);
+  return Object.assign(new Error(`${code}: simulated, '${path}'`), { code, errno, path });
 }
 
 export class MemoryDisk implements Disk {
@@ -104,7 +106,7 @@ export class MemoryDisk implements Disk {
     return this.#names.files.reduce((sum, file) => sum + file.allocatedBytes, 0);
   }
 
-  get freeBytes(): number {
+  async freeBytes(): Promise<number> {
     const { capacityBytes = Number.POSITIVE_INFINITY } = this.#options;
     return Math.max(0, capacityBytes - this.usedBytes);
   }
@@ -140,6 +142,7 @@ export class MemoryDisk implements Disk {
     await this.#begin("readFile", path);
     const file = this.#node(path);
     if (file === "directory") throw systemError("EISDIR", path);
+    if (file.hasBadSector(0, file.size)) throw systemError("EIO", path);
     const bytes = Buffer.alloc(file.size);
     file.read(bytes, 0);
     return bytes;
@@ -277,6 +280,7 @@ export class MemoryDisk implements Disk {
       },
       read: async (into, position) => {
         await begin("read");
+        if (file.hasBadSector(position, into.length)) throw systemError("EIO", path);
         return file.read(into, position);
       },
       sync: async () => {

@@ -72,6 +72,7 @@ export class MemoryFile {
   #medium = new Pages();
   /** Numbers of sectors that differ and that a sync has yet to copy. */
   readonly #dirtySectors = new Set<number>();
+  #badSectors: readonly number[] = [];
 
   get size(): number {
     return this.#seen.size;
@@ -90,6 +91,16 @@ export class MemoryFile {
   /** The medium has changed by itself. */
   damage(bytes: Buffer, position: number): void {
     for (const pages of [this.#seen, this.#medium]) pages.put(position, bytes);
+  }
+
+  /** Every read of the sector with this byte fails from now on. */
+  breakSector(position: number): void {
+    this.#badSectors = [...this.#badSectors, Math.floor(position / sectorBytes)];
+  }
+
+  hasBadSector(position: number, length: number): boolean {
+    const end = Math.min(this.size, position + length);
+    return this.#badSectors.some((sector) => sector * sectorBytes < end && (sector + 1) * sectorBytes > position);
   }
 
   /** The file system has lost the end of the file. */
@@ -161,6 +172,7 @@ export class MemoryFile {
    */
   handedOver(): MemoryFile {
     const left = new MemoryFile();
+    left.#badSectors = this.#badSectors;
     left.#medium = this.#medium.clone();
     left.#seen = this.#medium.clone();
     left.#seen.truncate(this.#seen.size);
@@ -175,6 +187,7 @@ export class MemoryFile {
   /** The file after a power cut, as a copy. */
   crashed(survives: Survival): MemoryFile {
     const left = new MemoryFile();
+    left.#badSectors = this.#badSectors;
     left.#medium = this.#medium.clone();
     if (this.#seen.size !== this.#medium.size && survives()) left.#medium.truncate(this.#seen.size);
     for (const sector of this.#dirtySectors) {

@@ -1,4 +1,5 @@
-import { isDiskFull, WalError } from "../../../store/wal/index.ts";
+import { isDiskFull } from "../../../platform/base/index.ts";
+import { WalError } from "../../../store/wal/index.ts";
 
 /** Whether a write to the WAL or another file failed because the disk is full. Such a write can be retried. */
 export function isNoSpace(error: unknown): error is Error {

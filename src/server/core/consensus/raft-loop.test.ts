@@ -284,7 +284,7 @@ test("a full disk for other files counts as a full disk, too", async () => {
   raft.step(fromLeader({ type: MessageType.snap, snapshot }));
   loop.poke();
   await turn();
-  await log.finish(Object.assign(new Error("no space left on device"), { code: "ENOSPC" }));
+  await log.finish(Object.assign(new Error("no space left on device"), { errno: -28 }));
   assert.deepEqual([troubles, failures], [["full"], []]);
   await clock.advance(1_000);
   await log.finish();

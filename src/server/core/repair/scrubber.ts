@@ -1,6 +1,7 @@
 import {
   type Clock,
   type Disk,
+  isMissingFile,
   isUnreadable,
   type ReadOnlyDisk,
   type ReadOnlyFile,
@@ -95,7 +96,7 @@ export class Scrubber {
       return undefined;
     } catch (error) {
       if (error instanceof WalCorruptionError) return error.message;
-      if (!isUnreadable(error)) throw error;
+      if (!isUnreadable(error) && !isMissingFile(error)) throw error;
       // A newer snapshot may have purged the file.
       return index === (await files.newestIndex()) ? describeDamage(error) : undefined;
     }

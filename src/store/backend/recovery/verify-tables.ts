@@ -9,7 +9,7 @@
 //   index   entries; the u32 offsets of some of them; the u32 number of these offsets
 //   entry   as varints, the bytes that its key shares with the previous one, the other bytes of the key, and the bytes
 //           of the value; the rest of the key; the value
-import { isUnreadable, type ReadOnlyDisk } from "../../../platform/base/index.ts";
+import { isMissingFile, isUnreadable, type ReadOnlyDisk } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
 import { isTable } from "../database-files.ts";
 import { maskedCrc } from "./log-records.ts";
@@ -41,7 +41,7 @@ export async function verifyTables(disk: ReadOnlyDisk, path: string): Promise<vo
   for (const [number, name] of tables) {
     if (!manifest?.tables.has(number)) continue;
     const offset = await disk.readFile(`${path}/${name}`).then(findDamage, (error: NodeJS.ErrnoException) => {
-      if (!isUnreadable(error)) throw error;
+      if (!isUnreadable(error) && !isMissingFile(error)) throw error;
       // A missing table is not damage, because an open database removes tables after merging them.
       return error.code === "ENOENT" ? undefined : 0;
     });

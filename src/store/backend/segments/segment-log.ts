@@ -1,4 +1,11 @@
-import { assert, type Disk, isUnreadable, type Logger, type ReadOnlyDisk } from "../../../platform/base/index.ts";
+import {
+  assert,
+  type Disk,
+  isMissingFile,
+  isUnreadable,
+  type Logger,
+  type ReadOnlyDisk,
+} from "../../../platform/base/index.ts";
 import type { BackendError } from "../backend-error.ts";
 import { findByRevision } from "./directory.ts";
 import { HistoryView } from "./history-view.ts";
@@ -278,7 +285,7 @@ export class SegmentLog implements HistoryLog {
         this.#host.assertReadable();
         // Garbage collection may have removed the segment since the scrub began.
         if (!this.segments.includes(segment)) return undefined;
-        throw isUnreadable(error) ? segment.file.damaged(error.message) : error;
+        throw isUnreadable(error) || isMissingFile(error) ? segment.file.damaged(error.message) : error;
       });
       if (source !== undefined) await segment.verify(source).finally(() => source.close());
     }

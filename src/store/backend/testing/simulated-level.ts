@@ -1,5 +1,5 @@
+import { isDiskFull } from "../../../platform/base/index.ts";
 import { removeDatabaseFiles } from "../database-files.ts";
-import { isDiskFull } from "../disk-full.ts";
 import type { LevelEngine, LevelOperation, LevelPort, StoredBounds } from "../level-port.ts";
 import { LevelFiles, type SimulatedLevelOptions } from "./level-files.ts";
 import { currentName, parseName } from "./level-names.ts";
@@ -82,7 +82,7 @@ class SimulatedLevel implements LevelPort {
   async recover(bytes: number): Promise<boolean> {
     const { options, path } = this.#parts;
     const neededBytes = bytes + 2 * options.writeBufferBytes + openingBytes;
-    if (options.disk.freeBytes < neededBytes) return false;
+    if ((await options.disk.freeBytes()) < neededBytes) return false;
     await this.#files.close();
     try {
       this.#files = await LevelFiles.open(options, path, { create: false });

@@ -1,0 +1,86 @@
+// Marker files record what a data directory is in the middle of. docs/storage.md lists them in the order of a start.
+import { isMissingFile, isUnreadable } from "./disk-errors.ts";
+import type { Disk } from "./ports.ts";
+import { writeFile } from "./write-file.ts";
+
+export interface MarkerFormat<Content> {
+  /** Returns undefined, or throws, if the text is not valid. */
+  parse(text: string): Content | undefined;
+  format(content: Content): string;
+}
+
+/** One line of JSON. */
+export function jsonMarker<Content extends object>(isValid: (found: Content) => boolean): MarkerFormat<Content> {
+  return {
+    parse(text) {
+      const found = JSON.parse(text) as Content;
+      return isValid(found) ? found : undefined;
+    },
+    format: (content) => `${JSON.stringify(content)}\n`,
+  };
+}
+
+/** A file that only exists or not. */
+export const emptyMarker: MarkerFormat<true> = { parse: () => true, format: () => "" };
+
+/**
+ * A small file whose changes are atomic, and durable once they resolve. After an error or a crash it has either its old
+ * or its new state. Changes must not overlap.
+ */
+export class MarkerFile<Content> {
+  readonly path: string;
+  readonly #disk: Disk;
+  readonly #format: MarkerFormat<Content>;
+
+  constructor(disk: Disk, path: string, format: MarkerFormat<Content>) {
+    this.path = path;
+    this.#disk = disk;
+    this.#format = format;
+  }
+
+  exists(): Promise<boolean> {
+    return this.#disk.exists(this.path);
+  }
+
+  /**
+   * @returns undefined if there is no file, and "damaged" if it is invalid or the medium cannot supply it
+   * @throws any other error of the system
+   */
+  async read(): Promise<Content | "damaged" | undefined> {
+    let bytes: Buffer;
+    try {
+      if (!(await this.exists())) return undefined;
+      bytes = await this.#disk.readFile(this.path);
+    } catch (error) {
+      if (isMissingFile(error)) return undefined;
+      if (isUnreadable(error)) return "damaged";
+      throw error;
+    }
+    try {
+      return this.#format.parse(bytes.toString()) ?? "damaged";
+    } catch {
+      return "damaged";
+    }
+  }
+
+  write(content: Content): Promise<void> {
+    return writeFile(this.#disk, this.path, Buffer.from(this.#format.format(content)));
+  }
+
+  /** Replaces another marker of the same directory. */
+  async renameTo({ path }: MarkerFile<Content>): Promise<void> {
+    await this.#disk.rename(this.path, path);
+    await this.#syncDirectory();
+  }
+
+  /** Does nothing if there is no file. */
+  async remove(): Promise<void> {
+    if (!(await this.exists())) return;
+    await this.#disk.remove(this.path);
+    await this.#syncDirectory();
+  }
+
+  #syncDirectory(): Promise<void> {
+    return this.#disk.syncDirectory(this.path.slice(0, this.path.lastIndexOf("/")));
+  }
+}
