@@ -98,6 +98,12 @@ export async function isFrameConsistent(file: ReadOnlyFile, offset: number): Pro
   return looksLikeFrame(sign, 0, (await file.size()) - offset);
 }
 
+/** Whether the file ends within the frame at `offset`, as opposed to a damaged length that points beyond its end. */
+export async function isFrameCutShort(file: ReadOnlyFile, offset: number): Promise<boolean> {
+  const sign = Buffer.alloc(frameSignatureBytes);
+  return (await file.read(sign, offset)) < sign.length || looksLikeFrame(sign, 0, Number.POSITIVE_INFINITY);
+}
+
 /**
  * Whether the record overlaps a disk sector that is all zeros, which indicates a torn write. In the first sector, only
  * the bytes from `from` on are tested, because the others belong to earlier records.

@@ -6,6 +6,7 @@ export type { WalWrite } from "./log-writer.ts";
 export { encodeSnapshot, readSnapshot } from "./messages.ts";
 export { newestSnapshot } from "./newest-snapshot.ts";
 export { openWal } from "./open-wal.ts";
+export { type ReadableLog, readPastDamage } from "./read-past-damage.ts";
 export type { SnapshotSave } from "./snapshot-file.ts";
 export { SnapshotFiles } from "./snapshot-file.ts";
 export { readSnapshotMarks } from "./snapshot-marks.ts";

@@ -41,6 +41,8 @@ interface SegmentScanOptions {
   /** Running checksum of the segments before; undefined for the first segment read. */
   readonly crc: number | undefined;
   readonly visit: RecordVisitor;
+  /** The offset of a frame after damage. That record cannot be verified, and only supplies the running checksum. */
+  readonly resumeAt?: number | undefined;
 }
 
 const hex = (value: number): string => value.toString(16).padStart(8, "0");
@@ -61,6 +63,7 @@ export class SegmentScan {
     this.#file = file;
     this.#options = options;
     this.#crc = options.crc ?? 0;
+    this.#sliceOffset = options.resumeAt ?? 0;
   }
 
   async run(): Promise<SegmentEnd> {
@@ -124,7 +127,8 @@ export class SegmentScan {
     const view = this.#view;
     try {
       readRecord(view, this.#slice, start, start + recordBytes);
-      const fault = this.#checkCrc(view) ?? this.#options.visit(view, this.#offset);
+      const { resumeAt, visit } = this.#options;
+      const fault = this.#offset === resumeAt ? undefined : (this.#checkCrc(view) ?? visit(view, this.#offset));
       if (fault === undefined) this.#crc = view.crc;
       return fault;
     } catch (error) {

@@ -9,13 +9,14 @@
 //
 // Before anything is cut off, the whole segment is copied to `<name>.broken`, as etcd does.
 import { dirname } from "node:path";
-import type { Clock, Disk, DiskFile } from "../../platform/base/index.ts";
+import type { Clock, Disk, DiskFile, ReadOnlyFile } from "../../platform/base/index.ts";
 import {
   findFrame,
   findNonZero,
   frameSignatureBytes,
   hasUnwrittenSector,
   isFrameConsistent,
+  isFrameCutShort,
   lastNonZero,
 } from "./file-tail.ts";
 import { readSliceBytes, writeBytesMax } from "./limits.ts";
@@ -55,7 +56,7 @@ type TailDamage = Omit<TailRepair, "copy">;
  * is known, and falls back to searching from the broken record's second byte.
  */
 async function findNextRecord(
-  file: DiskFile,
+  file: ReadOnlyFile,
   at: { readonly offset: number; readonly recordEnd: number | undefined; readonly clock: Clock },
 ): Promise<number | undefined> {
   const { offset, recordEnd, clock } = at;
@@ -81,7 +82,7 @@ export async function checkTail(disk: Disk, tail: Tail): Promise<TailDamage | un
   }
 }
 
-async function checkOpenTail(file: DiskFile, tail: Tail): Promise<TailDamage | undefined> {
+export async function checkOpenTail(file: ReadOnlyFile, tail: Tail): Promise<TailDamage | undefined> {
   const { path, end, clock } = tail;
   const from = end.offset;
   const last = await lastNonZero(file, { from, clock });
@@ -108,7 +109,7 @@ async function checkOpenTail(file: DiskFile, tail: Tail): Promise<TailDamage | u
     const found = `${fault.found}, and another record at byte ${follower}`;
     throw corruption(path, from, { ...fault, found });
   }
-  const torn = unwritten || (end.kind === "broken" && end.cutShort);
+  const torn = unwritten || (end.kind === "broken" && end.cutShort && (await isFrameCutShort(file, from)));
   const reason = `${fault.code}: expected ${fault.expected}, found ${fault.found}`;
   return { file: path, offset: from, cause: torn ? "torn" : "damaged", droppedBytes, reason };
 }
