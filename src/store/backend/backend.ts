@@ -81,10 +81,15 @@ export interface Backend {
   successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor>;
   /** Opens the successor that an earlier process completed but did not switch to, if there is one. */
   completeSuccessor(): Promise<BackendSuccessor | undefined>;
-  /** The first damage that a read of the history, or `scrub`, has found. */
+  /** Damage that a read of the history, or `scrub`, has found, and that `recheck` has not withdrawn. */
   readonly damage: Error | undefined;
   /** Reads all segments and tables through `disk`, until one is damaged. */
   scrub(disk: ReadOnlyDisk): Promise<void>;
+  /**
+   * Verifies again what was found damaged, or everything if an earlier process has found damage, and updates `damage`.
+   * @param disk should bypass the kernel's cache
+   */
+  recheck(disk: ReadOnlyDisk): Promise<void>;
   /** Bytes of the files on disk. */
   diskBytes(): Promise<number>;
   /** Returns the space of removed records to the file system in the background, if there is enough of it. */

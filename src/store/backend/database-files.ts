@@ -27,7 +27,9 @@ export function isLog(name: string): boolean {
 }
 
 export function isDatabaseFile(name: string): boolean {
-  return isContent(name) || isSegment(name) || transientName.test(name) || name === suspectName;
+  return (
+    isContent(name) || isSegment(name) || transientName.test(name) || [suspectName, `${suspectName}.tmp`].includes(name)
+  );
 }
 
 /** Removes a closed database's files, but no others in the directory. */

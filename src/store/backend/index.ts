@@ -7,6 +7,7 @@ export { openLevelBackend } from "./open-level.ts";
 export { findByRevision } from "./segments/directory.ts";
 export { headEnd, headIsTombstone, headPayloadStart } from "./segments/heads.ts";
 export type { HistoryView } from "./segments/history-view.ts";
+export { hasLiveRecord } from "./segments/live-blocks.ts";
 export {
   blockBytesMax,
   type Revision,

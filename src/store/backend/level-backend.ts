@@ -26,6 +26,9 @@ import type { HistoryView } from "./segments/history-view.ts";
 import type { SegmentLog } from "./segments/segment-log.ts";
 import type { SharedFiles } from "./shared-files.ts";
 
+/** All of LevelDB's files share one verdict. */
+const levelPart = "LevelDB";
+
 type State =
   | { readonly kind: "open" }
   | { readonly kind: "failed"; readonly error: BackendError }
@@ -87,7 +90,6 @@ export class LevelBackend implements Backend {
   #isUnsynced = false;
   /** Records were committed since the database was opened. */
   #hasAppended = false;
-  #scrubDamage: Error | undefined;
   /** The background removal of the predecessor's files, which `close` waits for. */
   #removing: Promise<void> | undefined;
 
@@ -340,18 +342,36 @@ export class LevelBackend implements Backend {
   }
 
   get damage(): Error | undefined {
-    return this.history.damage ?? this.#scrubDamage;
+    return this.history.verdicts.first;
   }
 
   async scrub(disk: ReadOnlyDisk): Promise<void> {
     try {
-      await this.#databases.options.engine.verify?.(disk, this.#path);
+      await this.#verifyLevel(disk);
       await this.history.scrub(disk);
     } catch (error) {
       // Errors are expected once the backend is no longer open. For example, a replaced backend's files are removed.
-      if (this.#state.kind !== "open") return;
-      if (!isDamage(error)) throw error;
-      this.#scrubDamage ??= error as Error;
+      if (this.#state.kind === "open" && !isDamage(error)) throw error;
+    }
+  }
+
+  async recheck(disk: ReadOnlyDisk): Promise<void> {
+    const { history } = this;
+    if (!history.verdicts.isSuspect) return;
+    try {
+      await history.verdicts.recheck(history.listChecks(disk).set(levelPart, () => this.#verifyLevel(disk)));
+    } catch (error) {
+      if (this.#state.kind === "open") throw error;
+    }
+  }
+
+  async #verifyLevel(disk: ReadOnlyDisk): Promise<void> {
+    try {
+      await this.#databases.options.engine.verify?.(disk, this.#path);
+    } catch (error) {
+      this.#assertUsable();
+      if (isDamage(error)) this.history.verdicts.add(levelPart, error as Error);
+      throw error;
     }
   }
 

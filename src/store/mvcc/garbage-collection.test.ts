@@ -113,7 +113,7 @@ test("a read whose page is replaced while it is loaded finds the new page", asyn
 test("if the index cannot be updated after a rewrite, reads still work and the old file is removed", async () => {
   const { disk, backend, store } = await openCompacted();
   disk.configure({ onOperation: ({ kind, path }) => (kind === "read" && /2\.seg/.test(path) ? "EIO" : undefined) });
-  await assert.rejects(backend.defragment(), { code: "read" });
+  await assert.rejects(backend.defragment(), { code: "corrupt" });
   disk.configure({});
   assert.deepEqual([await listSegmentFiles(disk), disk.openFiles], [["000002.seg"], 1]);
   assert.deepEqual(await readKeys(store), current);

@@ -4,6 +4,7 @@ import {
   findByRevision,
   type HistoryLog,
   type HistoryView,
+  hasLiveRecord,
   type Revision,
   recordHeaderBytes,
   type Segment,
@@ -176,6 +177,8 @@ export class History implements PageSource {
   /** @throws {BackendError} */
   async read(page: PageRef): Promise<Buffer> {
     const segment = this.#segmentOf(page);
+    // Only a reader that walks the history gets to such a page, and it would skip every record.
+    if (!hasLiveRecord(segment.live, blockOf(page))) return Buffer.alloc(0);
     segment.file.retain();
     try {
       return await segment.readBlocks(blockOf(page), blockOf(page) + 1);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Backend } from "../backend/index.ts";
 import { createMemoryDisk, type MemoryStores } from "../backend/testing/memory-backend.ts";
-import { changeFile, flipBit } from "../backend/testing/store-files.ts";
+import { changeFile, flipBit, stallSegment } from "../backend/testing/store-files.ts";
 import { openStore } from "./mvcc-store.ts";
 import type { Store, StoreOptions } from "./store-contract.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
@@ -10,13 +11,13 @@ import { compactAll, readKeys, writeKeys } from "./testing/stored-keys.ts";
 /** Runs one process on the store, which ends with a clean stop. */
 async function run(
   stores: MemoryStores,
-  use: (store: Store) => unknown,
+  use: (store: Store, backend: Backend) => unknown,
   options: Partial<StoreOptions> = {},
 ): Promise<void> {
   const backend = await stores.open({ segmentBytes: 20_000 });
   try {
     const store = await openStore({ backend, clock: new EagerClock(), ...options });
-    await use(store);
+    await use(store, backend);
     await store.close();
     await backend.commit({ sync: true });
   } finally {
@@ -70,10 +71,13 @@ test("a start rejects a damaged key of a sealed segment", async () => {
   const stores = createMemoryDisk();
   await run(stores, (store) => writeKeys(store, { "a key": large, ...values }));
   await changeFile(stores.files, "000001.seg", (bytes) => flipBit(bytes.lastIndexOf("a key"))(bytes));
-  await assert.rejects(run(stores, assert.ok), { code: "corrupt", message: /checksum mismatch in its keys/ });
+  await assert.rejects(
+    run(stores, () => undefined),
+    { code: "corrupt", message: /checksum mismatch in its keys/ },
+  );
 });
 
-test("after a read has found a damaged value, every start verifies all segments until they are intact", async () => {
+test("after a read has found a damaged value, the first recheck of each process verifies all segments", async () => {
   const stores = createMemoryDisk();
   const disk = stores.files;
   await run(stores, (store) => writeKeys(store, values));
@@ -81,20 +85,61 @@ test("after a read has found a damaged value, every start verifies all segments 
   const damage = { code: "corrupt", message: /000002\.seg is damaged: checksum mismatch in the block at offset 0/ };
   await run(stores, (store) => assert.rejects(readKeys(store), damage));
   assert.equal(await disk.exists("/store/VERIFY"), true);
-  for (let start = 0; start < 2; start++) await assert.rejects(run(stores, assert.ok), damage);
+  await run(stores, async (_, backend) => {
+    assert.ok(!backend.damage);
+    await backend.recheck(disk);
+    assert.match(String(backend.damage), damage.message);
+  });
+  assert.equal(await disk.exists("/store/VERIFY"), true);
   await changeFile(disk, "000002.seg", flipBit(5_000));
-  await run(stores, async (store) => assert.deepEqual(await readKeys(store), values));
+  await run(stores, (_, backend) => backend.recheck(disk));
   assert.equal(await disk.exists("/store/VERIFY"), false);
 });
 
-test("a read error of the disk is not damage, and the read can be repeated", async () => {
+test("a read error is damage until a recheck passes during which no other read fails", async () => {
   const stores = createMemoryDisk();
+  const disk = stores.files;
   await run(stores, (store) => writeKeys(store, values));
-  await run(stores, async (store) => {
-    stores.files.configure({ onOperation: ({ kind }) => (kind === "read" ? "EIO" : undefined) });
-    await assert.rejects(readKeys(store), { code: "read" });
-    stores.files.configure({});
+  await run(stores, async (store, backend) => {
+    const failRead = async (): Promise<void> => {
+      disk.configure({ onOperation: ({ kind }) => (kind === "read" ? "EIO" : undefined) });
+      await assert.rejects(backend.history.segments[0]!.readBlocks(0, 1), { code: "corrupt" });
+      disk.configure({});
+    };
+    await failRead();
+    const stall = stallSegment(disk, "read");
+    const rechecking = backend.recheck(disk);
+    await stall.reached;
+    await failRead();
+    stall.resume();
+    await rechecking;
+    assert.match(String(backend.damage), /cannot be read/);
+    await backend.recheck(disk);
+    assert.equal(backend.damage, undefined);
     assert.deepEqual(await readKeys(store), values);
   });
-  assert.equal(await stores.files.exists("/store/VERIFY"), false);
+  assert.equal(await disk.exists("/store/VERIFY"), false);
+});
+
+test("a compaction removes a damaged value, which then stops neither a scrub nor a transfer", async () => {
+  const stores = createMemoryDisk();
+  const disk = stores.files;
+  await run(stores, async (store, backend) => {
+    writeKeys(store, values);
+    writeKeys(store, { a: "new" });
+    await backend.commit();
+    await changeFile(disk, "000001.seg", flipBit(5_000));
+    await compactAll(store);
+    await backend.recheck(disk);
+    await backend.scrub(disk);
+    const files = backend.sealedSegments();
+    const file = await files.open("000001.seg");
+    const stored = await disk.readFile("/store/000001.seg");
+    let reads = 0;
+    disk.configure({ onOperation: ({ kind }) => (kind === "read" && reads++ === 0 ? "EIO" : undefined) });
+    const sent = Buffer.alloc(stored.length, 1);
+    await file.read(sent, 0);
+    assert.deepEqual(sent, stored.fill(0, 0, backend.history.segments[0]!.deadBytes));
+    assert.equal(backend.damage, undefined);
+  });
 });

@@ -29,7 +29,6 @@ export interface Loaded {
  * @throws {BackendError | CorruptPageError} also if the history has a gap above the compact revision
  */
 export async function load({ backend, clock, index, onLeasedKey }: LoadTarget): Promise<Loaded> {
-  await backend.history.verifyIfSuspect();
   const finishedRevision = await readCompactRevision(backend, finishedCompactKey);
   const compactRevision = Math.max(finishedRevision, await readCompactRevision(backend, scheduledCompactKey));
   const slicer = new Slicer(clock);

@@ -1,5 +1,5 @@
 import { assert, type Clock, SerialQueue, Slicer } from "../../platform/base/index.ts";
-import type { Backend, Segment } from "../backend/index.ts";
+import { type Backend, isDamage, type Segment } from "../backend/index.ts";
 import { readChanges } from "./changes.ts";
 import { type CompactionJob, CompactionQueue, removeSuperseded } from "./compaction.ts";
 import { StoreCursor } from "./cursor.ts";
@@ -310,12 +310,18 @@ class MvccStore implements Store {
     return removed;
   }
 
-  async #hashBefore(job: CompactionJob, slicer: Slicer): Promise<KeyValueHash> {
+  async #hashBefore(job: CompactionJob, slicer: Slicer): Promise<KeyValueHash | undefined> {
     const { revision, previous: compactRevision } = job;
     const currentRevision = this.#currentRevision;
     const range = { revision, compactRevision, keepsTombstone: true };
-    const hash = await hashRecords({ ...this.#parts, slicer }, range);
-    return { hash, hashRevision: revision, compactRevision, currentRevision };
+    try {
+      const hash = await hashRecords({ ...this.#parts, slicer }, range);
+      return { hash, hashRevision: revision, compactRevision, currentRevision };
+    } catch (error) {
+      // The backend has recorded the damage. The compaction needs no values, and may remove the damaged one.
+      if (isDamage(error)) return undefined;
+      throw error;
+    }
   }
 
   async hashKv(revision: number): Promise<KeyValueHash> {

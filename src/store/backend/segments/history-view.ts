@@ -1,16 +1,13 @@
 import type { SharedFiles } from "../shared-files.ts";
 import { Bitmap } from "./bitmap.ts";
-import { findByRevision, type SegmentDirectory } from "./directory.ts";
-import { type Segment, scanBytes } from "./segment.ts";
+import { findByRevision } from "./directory.ts";
+import { type LiveRecords, liveRuns } from "./live-blocks.ts";
+import type { Segment } from "./segment.ts";
 
-interface ViewedSegment {
+/** The sizes and the bitmap are copied when the view is created, because the segment may change later. */
+interface ViewedSegment extends LiveRecords {
   readonly segment: Segment;
-  readonly directory: SegmentDirectory;
-  /** The next four fields are copied when the view is created, because the segment may change later. */
-  readonly records: number;
-  readonly blocks: number;
   readonly fileBytes: number;
-  readonly dead: Bitmap;
 }
 
 /**
@@ -50,26 +47,22 @@ export class HistoryView {
    */
   async *records(): AsyncGenerator<Buffer, void> {
     for (const viewed of this.#viewed) {
-      const { segment, directory, blocks } = viewed;
-      for (let first = 0, end = 1; first < blocks; first = end++) {
-        if (!hasLiveRecord(viewed, first)) continue;
-        const isShort = (): boolean => directory.blockStart(end) - directory.blockStart(first) < scanBytes;
-        while (end < blocks && isShort() && hasLiveRecord(viewed, end)) end++;
-        yield keepLive(await segment.readBlocks(first, end), { viewed, first, end });
+      for (const [first, end] of liveRuns(viewed)) {
+        yield keepLive(await viewed.segment.readBlocks(first, end), { viewed, first, end });
       }
     }
   }
 
   /** Exposes the segments as files to send to another member. Closing the result also closes the view. */
   asFiles(): SharedFiles {
-    const byName = new Map(this.#viewed.map(({ segment }) => [segment.file.name, segment]));
+    const byName = new Map(this.#viewed.map((viewed) => [viewed.segment.file.name, viewed]));
     return {
       files: this.#viewed.map(({ segment, fileBytes }) => ({ name: segment.file.name, sizeBytes: fileBytes })),
       open: async (name) => {
-        const segment = byName.get(name)!;
+        const viewed = byName.get(name)!;
         // The sender verifies the segment, because the receiver would notice a damaged value only when it is read.
-        await segment.verify();
-        const read = (into: Buffer, position: number) => segment.file.read(into, position).then(() => into.length);
+        await viewed.segment.verify(undefined, viewed);
+        const read = (into: Buffer, position: number) => readForSending(viewed, into, position).then(() => into.length);
         return { read, close: () => Promise.resolve() };
       },
       close: () => this.close(),
@@ -83,10 +76,17 @@ export class HistoryView {
   }
 }
 
-function hasLiveRecord({ directory, records, dead }: ViewedSegment, block: number): boolean {
-  const end = Math.min(records, directory.firstOfBlock(block + 1));
-  for (let ordinal = directory.firstOfBlock(block); ordinal < end; ordinal++) if (!dead.has(ordinal)) return true;
-  return false;
+/** If a part of the file is unreadable, its dead blocks become zeros. Otherwise they stay, as 1.1 verifies them. */
+async function readForSending(viewed: ViewedSegment, into: Buffer, position: number): Promise<void> {
+  const { segment, directory, records, fileBytes } = viewed;
+  if ((await segment.file.tryRead(into, position)) === undefined) return;
+  into.fill(0);
+  const live = [...liveRuns(viewed)].map((blocks) => blocks.map((block) => directory.blockStart(block)));
+  for (const [start, end] of [...live, [directory.start(records), fileBytes]]) {
+    const from = Math.max(start!, position);
+    const to = Math.min(end!, position + into.length);
+    if (from < to) await segment.file.read(into.subarray(from - position, to - position), from);
+  }
 }
 
 /** Moves the live records of the blocks [first, end) to the start of `bytes`, and returns that part. */

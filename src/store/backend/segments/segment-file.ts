@@ -1,4 +1,11 @@
-import { type Disk, type DiskFile, freeBuffer, isUnreadable, type ReadOnlyFile } from "../../../platform/base/index.ts";
+import {
+  type Disk,
+  type DiskFile,
+  freeBuffer,
+  isMissingFile,
+  isUnreadable,
+  type ReadOnlyFile,
+} from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
 
 /** Appended pieces are joined into writes of this size. */
@@ -11,7 +18,11 @@ export interface SegmentHost {
   /** @throws {BackendError} once the database is closed or replaced */
   assertReadable(): void;
   /** Called when a read finds damage. */
-  onDamage(error: BackendError): void;
+  onDamage(name: string, error: BackendError): void;
+}
+
+interface ReadFailure extends ErrorOptions {
+  readonly reason: string;
 }
 
 function formatSegmentName(number: number): string {
@@ -62,10 +73,17 @@ export class SegmentFile {
 
   /** Opens an existing file. Anything after `byteLength` was written after the last commit, and is ignored. */
   async open(byteLength: number): Promise<void> {
-    if (!(await this.#host.disk.exists(this.#path))) throw this.damaged("the file is missing");
-    this.#file = await this.#host.disk.open(this.#path, "existing");
+    this.#file = await this.#host.disk.open(this.#path, "existing").catch((error: Error) => {
+      throw this.classifyOpenError(error);
+    });
     this.#durableBytes = byteLength;
     this.#byteLength = byteLength;
+  }
+
+  /** Returns the error to throw. */
+  classifyOpenError(error: Error): Error {
+    if (isMissingFile(error)) return this.damaged("the file is missing");
+    return isUnreadable(error) ? this.damaged(`it cannot be opened: ${error.message}`, { cause: error }) : error;
   }
 
   /** The bytes must not change afterwards. */
@@ -106,6 +124,12 @@ export class SegmentFile {
    * @throws {BackendError}
    */
   async read(into: Buffer, position: number, source?: ReadOnlyFile): Promise<void> {
+    const failure = await this.tryRead(into, position, source);
+    if (failure !== undefined) throw this.damaged(failure.reason, failure);
+  }
+
+  /** Like `read`, but returns damage instead of reporting it. */
+  async tryRead(into: Buffer, position: number, source?: ReadOnlyFile): Promise<ReadFailure | undefined> {
     this.#host.assertReadable();
     const end = position + into.length;
     const storedBytes = Math.min(end, this.#durableBytes) - position;
@@ -113,7 +137,7 @@ export class SegmentFile {
       const piece = this.#pending[n]!;
       if (at + piece.length > position) piece.copy(into, Math.max(0, at - position), Math.max(0, position - at));
     }
-    if (storedBytes <= 0) return;
+    if (storedBytes <= 0) return undefined;
     let found: number;
     try {
       found = await (source ?? this.#file!).read(
@@ -123,18 +147,18 @@ export class SegmentFile {
     } catch (cause) {
       this.#host.assertReadable();
       const reason = (cause as Error).message;
-      // An I/O error may be transient, so it only fails the request. It counts as damage if the scrubber hits it.
-      if (source && isUnreadable(cause)) throw this.damaged(`it cannot be read at offset ${position}: ${reason}`);
+      // The disk has already retried the read.
+      if (isUnreadable(cause)) return { reason: `it cannot be read at offset ${position}: ${reason}`, cause };
       throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}: ${reason}`, { cause });
     }
-    if (found < storedBytes)
-      throw this.damaged(`it ends at offset ${position + found}; expected ${this.#durableBytes}`);
+    if (found >= storedBytes) return undefined;
+    return { reason: `it ends at offset ${position + found}; expected ${this.#durableBytes}` };
   }
 
   /** Reports damage, and returns the error to throw. */
-  damaged(reason: string): BackendError {
-    const error = new BackendError("corrupt", `Segment ${this.#path} is damaged: ${reason}`);
-    this.#host.onDamage(error);
+  damaged(reason: string, options?: ErrorOptions): BackendError {
+    const error = new BackendError("corrupt", `Segment ${this.#path} is damaged: ${reason}`, options);
+    this.#host.onDamage(this.name, error);
     return error;
   }
 

@@ -1,9 +1,9 @@
 import {
   assert,
   type Disk,
-  isMissingFile,
-  isUnreadable,
+  emptyMarker,
   type Logger,
+  MarkerFile,
   type ReadOnlyDisk,
 } from "../../../platform/base/index.ts";
 import type { BackendError } from "../backend-error.ts";
@@ -12,6 +12,7 @@ import { HistoryView } from "./history-view.ts";
 import { cutBlocks } from "./records.ts";
 import { Segment } from "./segment.ts";
 import { parseSegmentName, type SegmentFile, type SegmentHost } from "./segment-file.ts";
+import { Verdicts } from "./verdicts.ts";
 
 /**
  * A segment is sealed at this size. Larger segments would slow down a start, which reads the unsealed one in full.
@@ -21,7 +22,7 @@ export const segmentBytesDefault = 32 << 20;
 /** A segment is also sealed at this many records, so that sealing and replacing it do not block the event loop. */
 export const segmentRecordsMax = 1 << 17;
 
-/** A file with this name is created when a read finds damage. It makes the next start verify every segment. */
+/** A file with this name exists while damage is known. It makes the next process verify everything. */
 export const suspectName = "VERIFY";
 
 /** Lets garbage collection coordinate with the MVCC store, which buffers new records and refers to blocks. */
@@ -54,11 +55,6 @@ export interface HistoryLog {
   view(): HistoryView;
   /** Replaces the previous observer. Returns an unsubscribe function. */
   observe(observer: HistoryObserver): () => void;
-  /**
-   * Verifies all segments if an earlier read has found damage.
-   * @throws {BackendError} "corrupt" if a segment is still damaged
-   */
-  verifyIfSuspect(): Promise<void>;
 }
 
 export interface SegmentLogOptions {
@@ -66,6 +62,8 @@ export interface SegmentLogOptions {
   readonly dir: string;
   readonly segmentBytes: number;
   readonly logger: Pick<Logger, "warn"> | undefined;
+  /** Whether to leave the marker file alone. @default false */
+  readonly isReadOnly?: boolean;
 }
 
 /** The changes of the history since the last batch. */
@@ -84,6 +82,7 @@ export interface SegmentChanges {
  */
 export class SegmentLog implements HistoryLog {
   readonly segments: Segment[] = [];
+  readonly verdicts: Verdicts;
   readonly #options: SegmentLogOptions;
   readonly #host: SegmentHost;
   /** Includes the files of removed segments that a view still reads. */
@@ -95,26 +94,24 @@ export class SegmentLog implements HistoryLog {
   #lastNumber = 0;
   #appendedBytes = 0;
   #closedBy: (() => BackendError) | undefined;
-  #damage: BackendError | undefined;
-  #markingSuspect: Promise<void> | undefined;
 
   constructor(options: SegmentLogOptions) {
     this.#options = options;
+    const marker = new MarkerFile(options.disk, `${options.dir}/${suspectName}`, emptyMarker);
+    this.verdicts = new Verdicts(options.isReadOnly ? undefined : marker, options.logger);
     this.#host = {
       disk: options.disk,
       dir: options.dir,
       assertReadable: () => {
         if (this.#closedBy !== undefined) throw this.#closedBy();
       },
-      onDamage: (error) => {
-        this.#damage ??= error;
-        this.#markingSuspect ??= this.#markSuspect(error);
-      },
+      onDamage: (name, error) => this.verdicts.add(name, error),
     };
   }
 
   /** Opens the stored segments. @throws {BackendError} */
   async load(descriptors: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>): Promise<void> {
+    await this.verdicts.load();
     // All descriptors are read before any is used, because a stale one is detected only at the end of the bucket.
     for (const { key, value } of (await Array.fromAsync(descriptors)).flat()) {
       const segment = this.#track(new Segment(this.#host, key.readUInt32BE()));
@@ -273,39 +270,32 @@ export class SegmentLog implements HistoryLog {
     await this.#observer?.replaced(segments, successor);
   }
 
-  /** The first damage that a read has found. */
-  get damage(): BackendError | undefined {
-    return this.#damage;
-  }
-
   /** Verifies the segments. They are opened by name, as the next start will open them. @throws {BackendError} */
   async scrub(disk: ReadOnlyDisk): Promise<void> {
-    for (const segment of this.segments.filter(({ file }) => file.pendingBytes < file.byteLength)) {
-      const source = await disk.open(`${this.#options.dir}/${segment.file.name}`, "existing").catch((error: Error) => {
-        this.#host.assertReadable();
-        // Garbage collection may have removed the segment since the scrub began.
-        if (!this.segments.includes(segment)) return undefined;
-        throw isUnreadable(error) || isMissingFile(error) ? segment.file.damaged(error.message) : error;
-      });
-      if (source !== undefined) await segment.verify(source).finally(() => source.close());
-    }
+    for (const segment of [...this.segments]) await this.#scrubSegment(segment, disk);
   }
 
-  async #markSuspect(error: BackendError): Promise<void> {
-    const { disk, dir, logger } = this.#options;
-    logger?.warn("the backend is damaged; the next start will verify all of it", { error: error.message });
-    // A failure is ignored. Without the marker file, the next process still detects the damage when it reads the block.
-    await disk.open(`${dir}/${suspectName}`, "create").then(
-      (file) => file.close(),
-      () => undefined,
-    );
+  async #scrubSegment(segment: Segment, disk: ReadOnlyDisk): Promise<void> {
+    const { file } = segment;
+    if (file.pendingBytes === file.byteLength) return;
+    const source = await disk.open(`${this.#options.dir}/${file.name}`, "existing").catch((error: Error) => {
+      this.#host.assertReadable();
+      // Garbage collection may have removed the segment since the scrub began.
+      if (!this.segments.includes(segment)) return undefined;
+      throw file.classifyOpenError(error);
+    });
+    if (source !== undefined) await segment.verify(source).finally(() => source.close());
   }
 
-  async verifyIfSuspect(): Promise<void> {
-    const { disk, dir } = this.#options;
-    if (!(await disk.exists(`${dir}/${suspectName}`))) return;
-    for (const segment of this.segments) await segment.verify();
-    await disk.remove(`${dir}/${suspectName}`);
+  /** For each file, a function that verifies it both through `disk` and through the descriptor that reads use. */
+  listChecks(disk: ReadOnlyDisk): Map<string, () => Promise<void>> {
+    const check = async (segment: Segment): Promise<void> => {
+      await this.#scrubSegment(segment, disk);
+      if (!this.segments.includes(segment)) return;
+      segment.file.retain();
+      await segment.verify().finally(() => segment.file.release());
+    };
+    return new Map(this.segments.map((segment) => [segment.file.name, () => check(segment)]));
   }
 
   /** @param error creates the error for later reads */
@@ -316,7 +306,7 @@ export class SegmentLog implements HistoryLog {
   /** Closes all files, and rejects later reads. */
   async close(error: () => BackendError): Promise<void> {
     this.rejectReads(error);
-    await this.#markingSuspect;
+    await this.verdicts.close();
     await Promise.all([...this.#files].map((file) => file.close()));
   }
 }

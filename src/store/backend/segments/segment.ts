@@ -15,13 +15,11 @@ import { assert, freeBuffer, type ReadOnlyFile } from "../../../platform/base/in
 import { Bitmap } from "./bitmap.ts";
 import { directoryBytes, SegmentDirectory } from "./directory.ts";
 import { HeadWriter } from "./heads.ts";
+import { type LiveRecords, liveRuns } from "./live-blocks.ts";
 import { cutBlocks, recordEnd } from "./records.ts";
 import { SegmentFile, type SegmentHost } from "./segment-file.ts";
 
 const bitmapAt = 28;
-
-/** Scans read this much at a time. */
-export const scanBytes = 256 << 10;
 
 type State =
   | { readonly kind: "unsealed"; readonly heads: HeadWriter; dataCrc: number }
@@ -160,13 +158,14 @@ export class Segment {
     return this.#readChecked("its keys", { start, end: start + state.headsBytes, crc: state.headsCrc, source });
   }
 
-  /** Reads and checks the whole file, through `source` if that is given. @throws {BackendError} */
-  async verify(source?: ReadOnlyFile): Promise<void> {
-    const { blocks } = this.directory;
-    for (let first = 0, end = 1; first < blocks; first = end++) {
-      while (end < blocks && this.directory.blockStart(end) - this.directory.blockStart(first) < scanBytes) end++;
-      freeBuffer(await this.readBlocks(first, end, source));
-    }
+  get live(): LiveRecords {
+    const { directory, dead } = this;
+    return { directory, dead, records: directory.records, blocks: directory.blocks };
+  }
+
+  /** Checks all but the blocks without live records, through `source` if that is given. @throws {BackendError} */
+  async verify(source?: ReadOnlyFile, live = this.live): Promise<void> {
+    for (const [first, end] of liveRuns(live)) freeBuffer(await this.readBlocks(first, end, source));
     const state = this.#state;
     if (state.kind === "unsealed") return;
     freeBuffer(await this.readHeads(source));
