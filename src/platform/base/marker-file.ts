@@ -3,6 +3,20 @@ import { isMissingFile, isUnreadable } from "./disk-errors.ts";
 import type { Disk } from "./ports.ts";
 import { writeFile } from "./write-file.ts";
 
+export const markerNames = {
+  // In the data directory.
+  replacing: "REPLACING",
+  // In `member`.
+  recover: "RECOVER",
+  recovering: "RECOVERING",
+  moved: "MOVED",
+  restored: "RESTORED",
+  origin: "ORIGIN",
+  // In `member/store`.
+  inUse: "IN-USE",
+  prepared: "PREPARED",
+} as const;
+
 export interface MarkerFormat<Content> {
   /** Returns undefined, or throws, if the text is not valid. */
   parse(text: string): Content | undefined;

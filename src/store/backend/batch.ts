@@ -1,26 +1,41 @@
 import { hashOfBytes, ShardedMap } from "../../platform/base/index.ts";
-import { type LateValue, storedBuckets } from "./backend.ts";
+import type { Bucket, LateValue } from "./backend.ts";
 import type { StoredBounds } from "./level-port.ts";
 
 // The key of a key-value in LevelDB is one byte for its bucket, followed by its own key. The bytes below 0x20 were used
 // by formats 1 and 2: see `migrate.ts`.
 
-/** LevelDB also has the descriptors of the segments. Positions in this list are persisted. */
-export const levelBuckets = [...storedBuckets, "segments"] as const;
-export type LevelBucket = (typeof levelBuckets)[number];
+/** LevelDB also has the descriptors of the segments. */
+export type LevelBucket = Bucket | "segments";
+
+/** Persisted, in the prefix of a key and as the place of a sum in the root record. A new bucket takes the next one. */
+export const bucketNumbers: Readonly<Record<LevelBucket, number>> = {
+  alarm: 0,
+  auth: 1,
+  authRoles: 2,
+  authUsers: 3,
+  cluster: 4,
+  key: 5,
+  lease: 6,
+  members: 7,
+  members_removed: 8,
+  meta: 9,
+  v2store: 10,
+  segments: 11,
+};
+export const levelBuckets = Object.keys(bucketNumbers) as readonly LevelBucket[];
 
 export const firstPrefix = 0x41;
-const prefixes = new Map<LevelBucket, number>(levelBuckets.map((bucket, place) => [bucket, firstPrefix + place]));
 
 export function storedKey(bucket: LevelBucket, key: Buffer): Buffer {
   const stored = Buffer.allocUnsafe(1 + key.length);
-  stored[0] = prefixes.get(bucket)!;
+  stored[0] = firstPrefix + bucketNumbers[bucket];
   key.copy(stored, 1);
   return stored;
 }
 
 export function bucketBounds(bucket: LevelBucket): StoredBounds {
-  const prefix = prefixes.get(bucket)!;
+  const prefix = firstPrefix + bucketNumbers[bucket];
   return { gte: Buffer.from([prefix]), lt: Buffer.from([prefix + 1]) };
 }
 

@@ -5,12 +5,14 @@
 // iteration compares it, which detects a key-value that is missing or stale. Numbers are u32, little-endian:
 //
 //   0   u8  format: 3
-//   1   the sum of each bucket, in the order of `levelBuckets`
-//   49  CRC-32 of the bytes before
+//   1   the sum of each bucket, in the order of `bucketNumbers`; buckets after the last sum are empty
+//       CRC-32 of the key and the bytes before
+//
+// Later formats must keep the first byte and the checksum, by which this release distinguishes them from damage.
 import { crc32 } from "node:zlib";
 import type { Clock } from "../../platform/base/index.ts";
-import { BackendError } from "./backend-error.ts";
-import { type Batch, firstPrefix, type LevelBucket, levelBuckets, type PendingChange } from "./batch.ts";
+import { BackendError, NewerFormatError } from "./backend-error.ts";
+import { type Batch, bucketNumbers, firstPrefix, type LevelBucket, levelBuckets, type PendingChange } from "./batch.ts";
 import type { LevelIterator, LevelOperation, LevelPort } from "./level-port.ts";
 
 /** Release 1.0 accepts only the values 0 and 1 under this key, so it does not mistake format 3 for an empty store. */
@@ -30,17 +32,9 @@ export class Checksums {
   /** While a batch is being written, this holds both the old and the new sums, because a reader may see either. */
   #sums: readonly Uint32Array[];
 
-  /** @param root undefined for an empty database. @throws {BackendError} "corrupt" */
+  /** @param root undefined for an empty database. @throws {BackendError} "corrupt" or "newer" */
   constructor(root: Buffer | undefined) {
-    const sums = new Uint32Array(levelBuckets.length);
-    if (root !== undefined) {
-      const content = root.length === rootBytes ? removeChecksum(rootKey, root) : undefined;
-      if (content?.[0] !== format) {
-        throw new BackendError("corrupt", `Cannot use the database: unknown format ${root.toString("hex", 0, 8)}`);
-      }
-      for (let place = 0; place < sums.length; place++) sums[place] = content.readUInt32LE(1 + 4 * place);
-    }
-    this.#sums = [sums];
+    this.#sums = [decodeRoot(root)];
   }
 
   /**
@@ -79,12 +73,12 @@ export class Checksums {
   verifier(): Verifier {
     const candidates = this.#sums;
     return (bucket, iterator) => {
-      const place = levelBuckets.indexOf(bucket);
+      const place = bucketNumbers[bucket];
       let sum = 0;
       const nextv: LevelIterator["nextv"] = async (count) => {
         const pairs = await iterator.nextv(count);
         if (pairs.length === 0 && !candidates.some((sums) => sums[place] === sum)) {
-          throw new BackendError("corrupt", `Bucket ${bucket} is damaged: a key-value is missing or stale`);
+          throw staleBucketError(bucket);
         }
         return pairs.map(([key, stored]) => {
           const value = removeChecksum(key, stored);
@@ -114,8 +108,40 @@ function addChecksum(key: Buffer, value: Buffer): Buffer {
   return stored;
 }
 
-function removeChecksum(key: Buffer, stored: Buffer): Buffer {
+export function hasValidChecksum(key: Buffer, stored: Buffer): boolean {
+  return verifyValue(key, stored) !== undefined;
+}
+
+function verifyValue(key: Buffer, stored: Buffer): Buffer | undefined {
   const value = stored.subarray(0, -crcBytes);
-  if (stored.length >= crcBytes && crc32(value, crc32(key)) === stored.readUInt32LE(value.length)) return value;
-  throw new BackendError("corrupt", `The database is damaged: checksum mismatch at key ${key.toString("hex", 0, 64)}`);
+  return stored.length >= crcBytes && crc32(value, crc32(key)) === stored.readUInt32LE(value.length)
+    ? value
+    : undefined;
+}
+
+/** @throws {BackendError} "corrupt"; the message omits the key, which may be confidential */
+export function removeChecksum(key: Buffer, stored: Buffer): Buffer {
+  const value = verifyValue(key, stored);
+  if (value !== undefined) return value;
+  const bucket = levelBuckets.find((name) => firstPrefix + bucketNumbers[name] === key[0]);
+  const place = bucket === undefined ? "the root record" : `bucket ${bucket}`;
+  throw new BackendError("corrupt", `The database is damaged: checksum mismatch in ${place}`);
+}
+
+/** The sums by bucket number. @throws {BackendError} "corrupt" or "newer" */
+export function decodeRoot(root: Buffer | undefined): Uint32Array {
+  const sums = new Uint32Array(levelBuckets.length);
+  if (root === undefined) return sums;
+  const content = removeChecksum(rootKey, root);
+  if (content[0]! > format) throw new NewerFormatError(content[0]!);
+  if (content[0] !== format || content.length % 4 !== 1) {
+    throw new BackendError("corrupt", `Cannot use the database: unknown format ${root.toString("hex", 0, 8)}`);
+  }
+  // This release could not keep the content of an unknown bucket up to date.
+  if (content.subarray(rootBytes - crcBytes).some((byte) => byte !== 0)) throw new NewerFormatError(format);
+  return sums.map((_, number) => (1 + 4 * number < content.length ? content.readUInt32LE(1 + 4 * number) : 0));
+}
+
+export function staleBucketError(bucket: LevelBucket): BackendError {
+  return new BackendError("corrupt", `Bucket ${bucket} is damaged: a key-value is missing or stale`);
 }

@@ -6,25 +6,23 @@
 //   <number>/            databases: in use, complete, or being created; numbers increase
 //   sent-<number>/       files being sent to another member
 //
-// IN-USE and PREPARED contain a number and a line feed; they are written under another name, synced and renamed.
-// Databases that neither of them names were left by a crash.
+// Databases that neither pointer names were left by a crash.
 
 import { dirname } from "node:path";
-import { type Disk, type DiskFile, type Logger, writeFile } from "../../platform/base/index.ts";
+import { type Disk, type DiskFile, type Logger, markerNames } from "../../platform/base/index.ts";
 import type { FilesSink } from "./backend.ts";
 import { BackendError } from "./backend-error.ts";
 import { isContent, isDatabaseFile, isLog, removeDatabaseFiles } from "./database-files.ts";
+import { inspectDatabase } from "./inspect-backend.ts";
 import type { LevelEngine, LevelPort } from "./level-port.ts";
 import { filesAtOnceMax } from "./limits.ts";
 import type { MigrationProgress } from "./migrate.ts";
+import { DatabasePointers, numberPattern } from "./pointers.ts";
 import { ReceivedFiles } from "./received-files.ts";
 import { repairDatabase } from "./recovery/repair-database.ts";
 import type { SharedFile } from "./shared-files.ts";
 
-const inUseName = "IN-USE";
-const preparedName = "PREPARED";
 const unfinishedSuffix = ".tmp";
-const numberPattern = /^[1-9]\d{0,14}$/;
 const sentPrefix = "sent-";
 /** Release 1.0 saved the key index in this file. */
 const savedIndexName = "key-index";
@@ -32,7 +30,7 @@ const savedIndexName = "key-index";
 /** Whether a directory entry belongs to the store. If the directory is a mount point, it has other entries too. */
 export function isStoreEntry(name: string): boolean {
   const isDatabase = numberPattern.test(name.replace(sentPrefix, ""));
-  return isDatabase || isDatabaseFile(name) || [inUseName, preparedName, savedIndexName].includes(name);
+  return isDatabase || isDatabaseFile(name) || [markerNames.inUse, markerNames.prepared, savedIndexName].includes(name);
 }
 
 export interface DatabasesOptions {
@@ -65,6 +63,7 @@ export class Databases {
   readonly #disk: Disk;
   readonly #engine: LevelEngine;
   readonly #logger: Pick<Logger, "warn"> | undefined;
+  readonly #pointers: DatabasePointers;
   #lastNumber = 0;
   /** The path of the database that will replace the one in use, whether or not it is complete yet. */
   #successor: string | undefined;
@@ -76,6 +75,7 @@ export class Databases {
     this.#disk = disk;
     this.#engine = engine;
     this.#logger = logger;
+    this.#pointers = new DatabasePointers(disk, dir);
   }
 
   /** Opens the database in use; removes others left by a crash, except a complete one. */
@@ -88,11 +88,13 @@ export class Databases {
     // A killed process may have renamed PREPARED to IN-USE without a sync. The rename must be durable before the
     // previous database is removed below.
     await disk.syncDirectory(this.#dir);
-    const path = (await this.#readPointer(inUseName)) ?? this.#dir;
+    const path = await this.#pointers.findInUse();
     await this.#repair(path);
     const level = await this.#engine.open(path, { create: path === this.#dir });
     try {
-      this.#successor = await this.#readPointer(preparedName);
+      this.#successor = await this.#pointers.findPrepared();
+      // A damaged pointer must not come to name a later, incomplete database.
+      if (this.#successor === undefined) await this.#pointers.prepared.remove();
       await this.#removeLeftovers([path, this.#successor]);
     } catch (error) {
       await level.close();
@@ -101,10 +103,15 @@ export class Databases {
     return { path, level };
   }
 
-  /** Opens the database that PREPARED names, if there is one. */
+  /** Opens the database that PREPARED names, if there is one and it is usable. */
   async openComplete(): Promise<OpenDatabase | undefined> {
-    const path = await this.#readPointer(preparedName);
+    const path = await this.#pointers.findPrepared();
     if (path === undefined) return undefined;
+    const found = await inspectDatabase(this.#disk, { dir: this.#dir, path, uncached: this.#disk, isThorough: false });
+    if (found.kind === "unusable") {
+      this.#logger?.warn("ignoring a damaged backend that was created from a snapshot", { path, error: found.cause });
+    }
+    if (found.kind === "unusable" || found.kind === "newer") return undefined;
     await this.#repair(path);
     return this.#open(path, { create: false });
   }
@@ -137,14 +144,12 @@ export class Databases {
     await disk.syncDirectory(path);
     // The name of the database must be durable before the pointer to it can be.
     await disk.syncDirectory(this.#dir);
-    const number = path.slice(this.#dir.length + 1);
-    await writeFile(disk, `${this.#dir}/${preparedName}`, Buffer.from(`${number}\n`));
+    await this.#pointers.prepared.write(Number(path.slice(this.#dir.length + 1)));
   }
 
   /** Durably switches to the complete database. */
   async useComplete(): Promise<void> {
-    await this.#disk.rename(`${this.#dir}/${preparedName}`, `${this.#dir}/${inUseName}`);
-    await this.#disk.syncDirectory(this.#dir);
+    await this.#pointers.prepared.renameTo(this.#pointers.inUse);
     this.#successor = undefined;
   }
 
@@ -162,12 +167,8 @@ export class Databases {
 
   /** Removes a closed database. */
   async remove(path: string): Promise<void> {
-    const pointer = `${this.#dir}/${preparedName}`;
     if (path === this.#successor) {
-      if (await this.#disk.exists(pointer)) {
-        await this.#disk.remove(pointer);
-        await this.#disk.syncDirectory(this.#dir);
-      }
+      await this.#pointers.prepared.remove();
       this.#successor = undefined;
     }
     await this.#engine.remove(path);
@@ -225,19 +226,6 @@ export class Databases {
       path,
       "dropped-bytes": droppedBytes,
     });
-  }
-
-  async #readPointer(name: string): Promise<string | undefined> {
-    const pointer = `${this.#dir}/${name}`;
-    if (!(await this.#disk.exists(pointer))) return undefined;
-    const text = (await this.#disk.readFile(pointer)).toString("latin1");
-    const number = text.endsWith("\n") ? text.slice(0, -1) : "";
-    const path = `${this.#dir}/${number}`;
-    if (numberPattern.test(number) && (await this.#disk.exists(path))) return path;
-    throw new BackendError(
-      "corrupt",
-      `Cannot use ${pointer}: expected the number of a database beside it, found ${JSON.stringify(text.slice(0, 32))}`,
-    );
   }
 
   async #removeLeftovers(kept: readonly (string | undefined)[]): Promise<void> {

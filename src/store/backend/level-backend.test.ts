@@ -117,7 +117,7 @@ test("a store of an unknown format is rejected", async () => {
   const disk = createMemoryDisk();
   await (await disk.open()).close();
   disk.tamper((pairs) => pairs.set("\x00", Buffer.from([2])));
-  await assert.rejects(disk.open(), { code: "corrupt", message: /unknown format 02/ });
+  await assert.rejects(disk.open(), { code: "corrupt", message: /in the root record/ });
 });
 
 test("a full or failing disk while files are received leaves a backend unchanged", async () => {

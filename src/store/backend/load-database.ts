@@ -5,7 +5,7 @@ import { Checksums, rootKey } from "./checksums.ts";
 import type { Databases, OpenDatabase } from "./databases.ts";
 import { mergedIterator } from "./merged-iterator.ts";
 import { findOldGeneration, type Migration, migrate, removeOldData } from "./migrate.ts";
-import { decodePosition, indexKey, termKey } from "./position.ts";
+import { findPosition } from "./position.ts";
 import { SegmentLog, segmentBytesDefault } from "./segments/segment-log.ts";
 
 /** An open database of the current format. */
@@ -43,13 +43,12 @@ export async function loadDatabase(database: OpenDatabase, databases: Databases)
         cause instanceof BackendError ? cause : new BackendError("read", `Cannot read bucket ${bucket}`, { cause }),
       );
     const meta = (await Array.fromAsync(entries("meta"))).flat();
-    const [index, term] = [indexKey, termKey].map((wanted) => meta.find(({ key }) => key.equals(wanted))?.value);
     await log.load(entries("segments"));
     // Without a root record, LevelDB's files may have been lost. The segments are then kept, as they are the only data
     // left.
     if (root !== undefined) await log.removeUnlisted();
     await removeOldData(migration);
-    return { ...database, checksums, log, consistentIndex: decodePosition(index, term) };
+    return { ...database, checksums, log, consistentIndex: findPosition(meta) };
   } catch (error) {
     await log.close(closedError);
     await level.close();

@@ -1,6 +1,6 @@
 // Converts a database of format 1 or 2 to format 3, in place.
 //
-// In those formats a key begins with the position of its bucket in `storedBuckets`, from 1, plus 16 in generation 1.
+// In those formats a key begins with the number of its bucket plus 1, plus 16 in generation 1.
 // The key 0x00 has the generation in use, or is absent for generation 0. Bucket `key` has the history, as pages of
 // records. The log position is in `meta`, or in a mark after the newest page if that is later.
 //
@@ -9,7 +9,7 @@
 import { humanBytes } from "../../platform/base/index.ts";
 import { type Bucket, type BucketEntry, type ConsistentIndex, storedBuckets } from "./backend.ts";
 import { BackendError } from "./backend-error.ts";
-import { Batch, firstPrefix, type LevelBucket, storedKey } from "./batch.ts";
+import { Batch, bucketNumbers, firstPrefix, type LevelBucket, storedKey } from "./batch.ts";
 import { Checksums, rootKey } from "./checksums.ts";
 import type { LevelPort, StoredBounds } from "./level-port.ts";
 import { mergedIterator } from "./merged-iterator.ts";
@@ -50,7 +50,13 @@ export interface Migration {
 export async function findOldGeneration(level: LevelPort): Promise<number | undefined> {
   const root = await level.get(rootKey);
   if (root === undefined) return (await level.last(oldKeys)) === undefined ? undefined : 0;
-  return root.length === 1 && root[0]! <= 1 ? root[0] : undefined;
+  return parseOldGeneration(rootKey, root);
+}
+
+/** Like `findOldGeneration`, from the first key-value of a database. */
+export function parseOldGeneration(key: Buffer, value: Buffer): number | undefined {
+  if (!key.equals(rootKey)) return key.compare(oldKeys.lt) < 0 ? 0 : undefined;
+  return value.length === 1 && value[0]! <= 1 ? value[0] : undefined;
 }
 
 /** @throws {BackendError} "corrupt", or "open" if the disk has too little space; the old data is then unchanged */
@@ -87,7 +93,10 @@ async function convert(migration: Migration, { generation, totalBytes, writer }:
       for (const { key, value } of chunk) {
         doneBytes += key.length + value.length;
         if (bucket !== "key") writer.put(bucket, { key, value });
-        else if (!isMark(key)) last = appendPage(log, { page: value, last });
+        else if (!isMark(key)) {
+          last = checkPage(value, last);
+          log.appendBlocks(value);
+        }
       }
       if (writer.pendingBytes >= stepBytes) await writer.write({ isLast: false });
       migration.onProgress({ doneBytes, totalBytes });
@@ -123,8 +132,12 @@ async function measure({ path, level, freeBytes, onProgress }: Migration, genera
   );
 }
 
+export function findOldPrefix(bucket: Bucket, generation: number): number {
+  return generation * generationSpan + bucketNumbers[bucket] + 1;
+}
+
 function findBounds(bucket: Bucket, generation: number): StoredBounds {
-  const prefix = generation * generationSpan + storedBuckets.indexOf(bucket) + 1;
+  const prefix = findOldPrefix(bucket, generation);
   return { gte: Buffer.from([prefix]), lt: Buffer.from([prefix + 1]) };
 }
 
@@ -133,16 +146,16 @@ function readBucket(level: LevelPort, bucket: Bucket, generation: number): Async
   return mergedIterator(level.iterate(findBounds(bucket, generation)), [], asError);
 }
 
-function isMark(key: Buffer): boolean {
+export function isMark(key: Buffer): boolean {
   return key.subarray(-markSuffix.length).equals(markSuffix);
 }
 
-function appendPage(log: SegmentLog, { page, last }: { readonly page: Buffer; readonly last: Revision }): Revision {
+/** Returns the last revision of a page that follows `last`. @throws {BackendError} "corrupt" */
+export function checkPage(page: Buffer, last: Revision): Revision {
   const checked = checkRecords(page, last);
   if (typeof checked === "string") {
     throw new BackendError("corrupt", `Cannot migrate the history after revision ${last.main}: ${checked}`);
   }
-  log.appendBlocks(page);
   return checked;
 }
 
@@ -151,8 +164,12 @@ async function readPosition(level: LevelPort, generation: number): Promise<Consi
   const [index, term] = await level.getMany([indexKey, termKey].map((key) => Buffer.concat([meta, key])));
   const inMeta = decodePosition(index, term);
   const [key, mark] = (await level.last(findBounds("key", generation))) ?? [];
-  if (key === undefined || !isMark(key)) return inMeta;
-  const marked = decodePosition(mark!.subarray(0, 8), mark!.subarray(8));
+  return withMark(inMeta, key !== undefined && isMark(key) ? mark : undefined);
+}
+
+/** The later one of the two positions. */
+export function withMark(inMeta: ConsistentIndex, mark: Buffer | undefined): ConsistentIndex {
+  const marked = decodePosition(mark?.subarray(0, 8), mark?.subarray(8));
   return marked.index > inMeta.index ? marked : inMeta;
 }
 

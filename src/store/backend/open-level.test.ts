@@ -146,7 +146,7 @@ test("a pointer to a missing database is rejected, and the error names it", asyn
     await writeFile(join(path, "IN-USE"), text);
     await assert.rejects(openLevelBackend({ path, disk }), {
       code: "corrupt",
-      message: /IN-USE: expected the number of a database beside it, found "/,
+      message: /IN-USE: expected the number of a database beside it/,
     });
   }
 });

@@ -18,6 +18,12 @@ export function decodePosition(index: Buffer | undefined, term: Buffer | undefin
   return { index: decodeUint64(index), term: decodeUint64(term) };
 }
 
+/** The position in the entries of bucket `meta`. @throws {BackendError} "corrupt" */
+export function findPosition(meta: readonly BucketEntry[]): ConsistentIndex {
+  const [index, term] = [indexKey, termKey].map((wanted) => meta.find(({ key }) => key.equals(wanted))?.value);
+  return decodePosition(index, term);
+}
+
 function decodeUint64(bytes: Buffer | undefined): number {
   if (bytes === undefined) return 0;
   const value = bytes.length === 8 ? Number(bytes.readBigUInt64BE()) : Number.NaN;

@@ -43,10 +43,17 @@ export function* readRecords(file: Buffer, from = 0): Generator<LogRecord, void>
 
 /** Whether a whole record begins anywhere after `end`. */
 export function hasRecordsAfter(file: Buffer, end: number): boolean {
-  for (let at = end + 1; at < file.length; at++) {
-    if (!readRecords(file, at).next().done) return true;
+  return !scanRecords(file, end + 1).next().done;
+}
+
+/** All whole records from an offset on, skipping invalid parts. */
+export function* scanRecords(file: Buffer, from: number): Generator<LogRecord, void> {
+  for (let at = from; at < file.length; at++) {
+    for (const record of readRecords(file, at)) {
+      yield record;
+      at = record.end;
+    }
   }
-  return false;
 }
 
 function nextBlock(at: number): number {

@@ -1,6 +1,7 @@
 // Reads a manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are
 // varints, keys and names are length-prefixed.
 import { hasRecordsAfter, readRecords } from "./log-records.ts";
+import { keySuffixBytes } from "./table.ts";
 import { Varints } from "./varints.ts";
 
 const comparatorTag = 1;
@@ -16,8 +17,8 @@ export interface Manifest {
   /** Logs with a lower number have been converted to tables, except the one that `previousLog` names. */
   readonly logNumber: number;
   readonly previousLog: number;
-  /** Numbers of the tables that belong to the database. */
-  readonly tables: ReadonlySet<number>;
+  /** The numbers of the tables that belong to the database, with their first keys. */
+  readonly tables: ReadonlyMap<number, string>;
   /** Length of the valid edits. What follows was being written when power failed. */
   readonly end: number;
 }
@@ -27,7 +28,7 @@ interface Edit {
   readonly numbers: ReadonlyMap<number, number>;
   /** The numbers of the removed and the added tables. A table that moves to another level is in both lists. */
   readonly removed: readonly number[];
-  readonly added: readonly number[];
+  readonly added: ReadonlyMap<number, string>;
   readonly end: number;
 }
 
@@ -46,23 +47,23 @@ export function readManifest(file: Buffer, isThere: (table: number) => boolean):
   // Edits are synced one at a time, so a crash can tear only the last one. A valid record after an invalid one
   // therefore means damage, and ignoring it would lose tables.
   if (hasRecordsAfter(file, edits.at(-1)?.end ?? 0)) return undefined;
-  if (edits.at(-1)?.added.every(isThere) === false) edits.pop();
+  if (edits.at(-1)?.added.keys().every(isThere) === false) edits.pop();
   const found = new Map(edits.flatMap(({ numbers }) => [...numbers]));
   const logNumber = found.get(logNumberTag);
   if (logNumber === undefined || !found.has(nextFileTag) || !found.has(lastSequenceTag)) {
     return undefined;
   }
-  const tables = new Set<number>();
+  const tables = new Map<number, string>();
   for (const { removed, added } of edits) {
     for (const table of removed) tables.delete(table);
-    for (const table of added) tables.add(table);
+    for (const [table, firstKey] of added) tables.set(table, firstKey);
   }
   return { logNumber, previousLog: found.get(previousLogTag) ?? 0, tables, end: edits.at(-1)!.end };
 }
 
 function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
   const numbers = new Map<number, number>();
-  const added: number[] = [];
+  const added = new Map<number, string>();
   const removed: number[] = [];
   const fields = new Varints(edit);
   while (fields.at < edit.length) {
@@ -85,13 +86,12 @@ function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
         fields.next();
         removed.push(fields.next());
         break;
-      case newFileTag:
-        fields.next();
-        added.push(fields.next());
-        fields.next();
-        fields.skipText();
+      case newFileTag: {
+        const [, table] = [fields.next(), fields.next(), fields.next()];
+        added.set(table, fields.nextText().slice(0, -keySuffixBytes));
         fields.skipText();
         break;
+      }
       default:
         return undefined;
     }

@@ -11,7 +11,8 @@ import { isDamage } from "../damage.ts";
 import { isTable } from "../database-files.ts";
 import { openLevelBackend } from "../open-level.ts";
 import { decompress } from "./snappy.ts";
-import { findDamage, verifyTables } from "./verify-tables.ts";
+import { findDamage } from "./table.ts";
+import { verifyTables } from "./verify-tables.ts";
 
 const root = await mkdtemp(join(tmpdir(), "tables-"));
 after(() => rm(root, { recursive: true }));

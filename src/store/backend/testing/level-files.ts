@@ -9,6 +9,7 @@
 import { assert, type DiskFile } from "../../../platform/base/index.ts";
 import type { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import type { LevelOperation } from "../level-port.ts";
+import { readTable } from "../recovery/table.ts";
 import { logRecords, readLog } from "./level-log.ts";
 import {
   currentName,
@@ -58,8 +59,11 @@ const operationBytes = 16;
 class MemoryTable {
   readonly changes: Changes = new Map();
   bytes = 0;
+  /** That of the last operation. */
+  sequence = 0;
 
-  apply(operations: readonly LevelOperation[]): void {
+  apply(operations: readonly LevelOperation[], firstSequence: number): void {
+    this.sequence = firstSequence + operations.length - 1;
     applyOperations(this.changes, operations);
     for (const operation of operations) {
       const valueBytes = operation.type === "put" ? operation.value.length : 0;
@@ -70,6 +74,8 @@ class MemoryTable {
 
 interface Table extends TableFile {
   readonly changes: Changes;
+  /** No operation in the table is later, and none in a newer table or in a live log is as early. */
+  readonly sequence: number;
 }
 
 interface Appended {
@@ -158,7 +164,7 @@ export class LevelFiles {
         this.#failure ??= { error };
         throw error;
       }
-      this.#memory.apply(operations);
+      this.#memory.apply(operations, sequence);
     });
   }
 
@@ -246,7 +252,7 @@ export class LevelFiles {
   /** DBImpl::CompactMemTable. */
   async #flush(full: MemoryTable): Promise<void> {
     const log = this.#lastLog;
-    const added = await this.#writeTable(full.changes, 0);
+    const added = await this.#writeTable(full, 0);
     if (this.#isClosing) return;
     await this.#apply({ previousLog: 0, log, added });
     this.#full = undefined;
@@ -257,7 +263,8 @@ export class LevelFiles {
   async #merge(): Promise<void> {
     const merged = inOrder(this.#tables);
     const pairs = pairsIn(merge(merged.map(({ changes }) => changes)));
-    const added = await this.#writeTable(pairs, 1);
+    const sequence = Math.max(0, ...merged.map((table) => table.sequence));
+    const added = await this.#writeTable({ changes: pairs, sequence }, 1);
     if (this.#isClosing) return;
     await this.#apply({ deleted: merged, added });
     await this.#removeObsolete();
@@ -265,13 +272,13 @@ export class LevelFiles {
   }
 
   /** BuildTable: no table if there are no key-values. */
-  async #writeTable(changes: Changes, level: number): Promise<Table[]> {
+  async #writeTable({ changes, sequence }: Pick<Table, "changes" | "sequence">, level: number): Promise<Table[]> {
     if (changes.size === 0) return [];
     const number = this.#nextFile++;
-    const bytes = encodeTable(changes);
+    const bytes = encodeTable(changes, sequence);
     await this.#writeNew(tableName(number), bytes);
     const file = { level, number, bytes: bytes.length };
-    return [{ ...describeTable(file, { changes, sequence: this.#lastSequence }), changes }];
+    return [{ ...describeTable(file, { changes, sequence }), changes, sequence }];
   }
 
   /** VersionSet::LogAndApply. */
@@ -358,8 +365,9 @@ export class LevelFiles {
       const path = `${this.#path}/${tableName(file.number)}`;
       // A missing table is reported by its number.
       const isThere = await disk.exists(path);
-      const changes: Changes = isThere ? decodeTable(await disk.readFile(path)) : new Map();
-      tables.push({ ...file, changes });
+      const bytes = isThere ? await disk.readFile(path) : encodeTable(new Map(), 0);
+      const sequence = [...readTable(bytes).versions].reduce((last, version) => Math.max(last, version.sequence), 0);
+      tables.push({ ...file, changes: decodeTable(bytes), sequence });
     }
     this.#tables = tables;
   }
@@ -373,13 +381,13 @@ export class LevelFiles {
     for (const payload of payloads) {
       if (payload.length < batchBytesMin) continue;
       const { sequence, operations } = decodeBatch(payload);
-      memory.apply(operations);
+      memory.apply(operations, sequence);
       this.#lastSequence = Math.max(this.#lastSequence, sequence + operations.length - 1);
       if (memory.bytes <= writeBufferBytes) continue;
-      tables.push(...(await this.#writeTable(memory.changes, 0)));
+      tables.push(...(await this.#writeTable(memory, 0)));
       memory = new MemoryTable();
     }
-    tables.push(...(await this.#writeTable(memory.changes, 0)));
+    tables.push(...(await this.#writeTable(memory, 0)));
     return tables;
   }
 

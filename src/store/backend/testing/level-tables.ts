@@ -1,39 +1,24 @@
-// Tables of simulated databases. Their content has its own format; manifests describe them as LevelDB does.
-//
-//   <n>.ldb      key-values, each preceded by the key and value lengths as u32 little-endian; `deleted` for a deletion
+// Tables of simulated databases, in LevelDB's format. All changes in a table have the same sequence number.
+
 import type { LevelOperation } from "../level-port.ts";
+import { compareVersions } from "../recovery/batches.ts";
+import { readTable, writeTable } from "../recovery/table.ts";
 import type { TableFile } from "./level-records.ts";
 
 /** Key-values by the bytes of their key, one per character; undefined: deleted. */
 export type Changes = Map<string, Buffer | undefined>;
 
-const deleted = 0xffff_ffff;
-
-export function encodeTable(changes: Changes): Buffer {
-  const parts: Buffer[] = [];
-  for (const [name, value] of changes) {
-    const lengths = Buffer.allocUnsafe(8);
-    lengths.writeUInt32LE(name.length, 0);
-    lengths.writeUInt32LE(value?.length ?? deleted, 4);
-    parts.push(lengths, Buffer.from(name, "latin1"));
-    if (value !== undefined) parts.push(value);
-  }
-  return Buffer.concat(parts);
+export function encodeTable(changes: Changes, sequence: number): Buffer {
+  const versions = [...changes].map(([key, value]) => ({ key, value, sequence }));
+  return Buffer.concat([...writeTable(versions.sort(compareVersions))]);
 }
 
-/** @throws {Error} if it is truncated */
+/** @throws {Error} if it is damaged */
 export function decodeTable(bytes: Buffer): Changes {
+  const { versions, damaged } = readTable(bytes);
+  if (damaged.length > 0) throw new Error(`a table is damaged at offset ${damaged[0]}`);
   const changes: Changes = new Map();
-  for (let at = 0; at < bytes.length; ) {
-    if (at + 8 > bytes.length) throw new Error("a table is cut off");
-    const keyEnd = at + 8 + bytes.readUInt32LE(at);
-    const length = bytes.readUInt32LE(at + 4);
-    const end = keyEnd + (length === deleted ? 0 : length);
-    if (end > bytes.length) throw new Error("a table is cut off");
-    const value = length === deleted ? undefined : bytes.subarray(keyEnd, end);
-    changes.set(bytes.toString("latin1", at + 8, keyEnd), value);
-    at = end;
-  }
+  for (const { key, value } of versions) if (!changes.has(key)) changes.set(key, value);
   return changes;
 }
 

@@ -150,14 +150,14 @@ async function openPort(path: string, pairs: Pairs, parts: Parts): Promise<Level
 
 async function writeTables(disk: Disk, path: string, tables: readonly Table[]): Promise<void> {
   for (const { number, changes } of tables) {
-    await writeFile(disk, `${path}/${tableName(number)}`, encodeTable(changes));
+    await writeFile(disk, `${path}/${tableName(number)}`, encodeTable(changes, 0));
   }
 }
 
 /** Unlike LevelDB: complete and durable, or not at all. */
 async function writeManifest(disk: Disk, path: string, tables: readonly Table[]): Promise<void> {
   const added = tables.map(({ number, changes }) => {
-    const file = { level: 0, number, bytes: encodeTable(changes).length };
+    const file = { level: 0, number, bytes: encodeTable(changes, 0).length };
     return describeTable(file, { changes, sequence: 0 });
   });
   const nextFile = Math.max(1, ...tables.map(({ number }) => number)) + 1;

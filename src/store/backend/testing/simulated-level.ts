@@ -1,6 +1,7 @@
 import { isDiskFull } from "../../../platform/base/index.ts";
 import { removeDatabaseFiles } from "../database-files.ts";
 import type { LevelEngine, LevelOperation, LevelPort, StoredBounds } from "../level-port.ts";
+import { verifyTables } from "../recovery/verify-tables.ts";
 import { LevelFiles, type SimulatedLevelOptions } from "./level-files.ts";
 import { currentName, parseName } from "./level-names.ts";
 import { LevelReads } from "./level-reads.ts";
@@ -18,6 +19,7 @@ export function simulatedEngine(options: SimulatedLevelOptions): LevelEngine {
       const files = await LevelFiles.open(options, path, { create });
       return new SimulatedLevel(files, { options, path, reads: await LevelReads.open(files.pairs) });
     },
+    verify: verifyTables,
     remove: (path) => removeDatabaseFiles(options.disk, path),
   };
 }

@@ -1,0 +1,70 @@
+// Decides which files make up a LevelDB. Reading and opening a database share this, so that they agree.
+import type { ReadOnlyDisk } from "../../../platform/base/index.ts";
+import { BackendError } from "../backend-error.ts";
+import { isContent, isLog, isTable } from "../database-files.ts";
+import { hasRecordsAfter } from "./log-records.ts";
+import { type Manifest, readManifest } from "./manifest.ts";
+
+export type FileReader = Pick<ReadOnlyDisk, "readFile" | "readDirectory">;
+
+export interface LiveFiles {
+  readonly manifest: Manifest & { readonly name: string; readonly fileBytes: number };
+  /** The tables that the manifest lists, even if they are missing. */
+  readonly tables: readonly { readonly name: string; readonly firstKey: string }[];
+  /** The logs that are not in tables yet, oldest first. */
+  readonly logs: readonly string[];
+}
+
+/** The files that LevelDB reads, in the order of their numbers. */
+export async function listContent(disk: FileReader, path: string): Promise<string[]> {
+  const names = (await disk.readDirectory(path)).map(({ name }) => name);
+  return names.filter(isContent).sort((a, b) => parseFileNumber(a) - parseFileNumber(b));
+}
+
+function parseFileNumber(name: string): number {
+  return Number(/\d+/.exec(name)?.[0] ?? 0);
+}
+
+function formatTableName(number: number): string {
+  return `${`${number}`.padStart(6, "0")}.ldb`;
+}
+
+/**
+ * Chooses the newest complete manifest, even if CURRENT names an older one. LevelDB syncs a manifest and its tables
+ * before it renames CURRENT, and may already have removed files that older manifests list.
+ * @param wasComplete - The database is known to have been durable, so no crash explains a missing manifest.
+ * @returns undefined if there is no database, or its creation was interrupted
+ * @throws {BackendError} "corrupt" if there is data, but no valid manifest
+ */
+export async function findLiveFiles(
+  disk: FileReader,
+  path: string,
+  { wasComplete = false } = {},
+): Promise<LiveFiles | undefined> {
+  const names = await listContent(disk, path);
+  const tables = new Map(names.filter(isTable).map((name) => [parseFileNumber(name), name]));
+  for (const name of names.filter((one) => one.startsWith("MANIFEST-")).reverse()) {
+    const bytes = await disk.readFile(`${path}/${name}`);
+    const manifest = readManifest(bytes, (table) => tables.has(table));
+    if (manifest === undefined) continue;
+    const isLive = (number: number): boolean => number >= manifest.logNumber || number === manifest.previousLog;
+    return {
+      manifest: { ...manifest, name, fileBytes: bytes.length },
+      tables: [...manifest.tables].map(([number, firstKey]) => ({
+        name: tables.get(number) ?? formatTableName(number),
+        firstKey,
+      })),
+      logs: names.filter((one) => isLog(one) && isLive(parseFileNumber(one))),
+    };
+  }
+  // LevelDB would either create a new database and delete the data, or only report a missing file.
+  const damage = new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is intact`);
+  if (wasComplete || tables.size > 0) throw damage;
+  // LevelDB accepts batches only once a manifest is durable, and no crash leaves other content in CURRENT.
+  for (const name of names) {
+    const bytes = await disk.readFile(`${path}/${name}`);
+    if (isLog(name) && hasRecordsAfter(bytes, -1)) throw damage;
+    if (name === "CURRENT" && !/^MANIFEST-\d+\n$/.test(bytes.toString("latin1"))) throw damage;
+  }
+  return undefined;
+}
