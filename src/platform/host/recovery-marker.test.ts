@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { ManualClock } from "../base/testing/manual-clock.ts";
+import { hostDisk } from "./disk.ts";
 import { RequestedRecovery, recoveryMarkerPath } from "./recovery-marker.ts";
 
 const end = { lastTerm: 4, lastIndex: 20 };
@@ -16,7 +17,7 @@ async function setUp(t: TestContext, text?: string) {
   const clock = new ManualClock();
   await writeFile(recoveryMarkerPath(dataDir), text ?? JSON.stringify({ ...end, expiresAtMs: clock.wallMs() + 1_000 }));
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
-  const start = () => new RequestedRecovery(dataDir, { clock, logger, disk: { async syncDirectory() {} } });
+  const start = () => new RequestedRecovery(dataDir, { clock, logger, disk: hostDisk() });
   return { clock, start, files: () => readdir(join(dataDir, "member")) };
 }
 

@@ -4,9 +4,8 @@
 //
 // The starting member renames the marker to RECOVERING before it changes the WAL, and deletes it before it contacts
 // other members.
-import { readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock, Disk, Logger } from "../base/index.ts";
+import { type Clock, type Disk, jsonMarker, type Logger, MarkerFile, markerNames } from "../base/index.ts";
 
 export interface RecoveryMarker {
   /**
@@ -23,27 +22,36 @@ type StoredMarker = RecoveryMarker | "damaged";
 type LastEntry = Pick<RecoveryMarker, "lastTerm" | "lastIndex">;
 
 export function recoveryMarkerPath(dataDir: string): string {
-  return join(dataDir, "member", "RECOVER");
+  return join(dataDir, "member", markerNames.recover);
 }
+
+const recoveryFormat = jsonMarker<RecoveryMarker>(({ lastTerm, lastIndex, expiresAtMs }) =>
+  [lastTerm, lastIndex, expiresAtMs].every(Number.isFinite),
+);
 
 interface MarkerDeps {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly disk: Pick<Disk, "syncDirectory">;
+  readonly disk: Disk;
 }
 
 /** The marker as seen by a starting member, which holds the lock of the data directory. */
 export class RequestedRecovery {
   readonly #deps: MarkerDeps;
   readonly #directory: string;
-  readonly #requested: string;
-  readonly #claimed: string;
+  readonly #requested: MarkerFile<RecoveryMarker>;
+  readonly #claimed: MarkerFile<RecoveryMarker>;
 
   constructor(dataDir: string, deps: MarkerDeps) {
     this.#deps = deps;
     this.#directory = join(dataDir, "member");
-    this.#requested = recoveryMarkerPath(dataDir);
-    this.#claimed = join(this.#directory, "RECOVERING");
+    this.#requested = new MarkerFile(deps.disk, recoveryMarkerPath(dataDir), recoveryFormat);
+    this.#claimed = new MarkerFile(deps.disk, join(this.#directory, markerNames.recovering), recoveryFormat);
+  }
+
+  /** Whether an earlier start began a recovery and did not finish it. Changes nothing. */
+  isClaimed(): Promise<boolean> {
+    return this.#claimed.exists();
   }
 
   /** Whether this start has to force a new cluster. Deletes a marker that no longer applies. */
@@ -51,40 +59,29 @@ export class RequestedRecovery {
     const { clock, logger, disk } = this.#deps;
     const isAtEnd = (marker: StoredMarker): boolean =>
       marker !== "damaged" && marker.lastTerm === log.lastTerm && marker.lastIndex === log.lastIndex;
-    const claimed = await readMarker(this.#claimed);
+    const claimed = await this.#claimed.read();
     // If the log has changed since the marker was claimed, an interrupted recovery changed it and must be completed.
     if (claimed !== undefined && !isAtEnd(claimed)) return true;
-    const requested = await readMarker(this.#requested);
+    const requested = await this.#requested.read();
     const marker = requested ?? claimed;
     if (marker === undefined) return false;
     const isExpired = marker !== "damaged" && clock.wallMs() > marker.expiresAtMs;
     if (isExpired || !isAtEnd(marker)) {
       const outdated = isExpired ? "it has expired" : "the cluster has had a leader since";
       const reason = marker === "damaged" ? "the file is damaged" : outdated;
-      logger.warn("ignoring the request of etcdctl cluster recover", { path: this.#requested, reason });
+      logger.warn("ignoring the request of etcdctl cluster recover", { path: this.#requested.path, reason });
       await this.finish();
       return false;
     }
-    if (requested !== undefined) await rename(this.#requested, this.#claimed);
-    await disk.syncDirectory(this.#directory);
+    if (requested !== undefined) await this.#requested.renameTo(this.#claimed);
+    // A killed process may have renamed it without a sync.
+    else await disk.syncDirectory(this.#directory);
     return true;
   }
 
   /** Deletes the marker. Call this once the recovery's changes are durable in the WAL. */
   async finish(): Promise<void> {
-    for (const path of [this.#requested, this.#claimed]) await rm(path, { force: true });
-    await this.#deps.disk.syncDirectory(this.#directory);
-  }
-}
-
-/** @returns undefined if the file does not exist */
-async function readMarker(path: string): Promise<StoredMarker | undefined> {
-  try {
-    const marker: RecoveryMarker = { ...JSON.parse(await readFile(path, "utf8")) };
-    return [marker.lastTerm, marker.lastIndex, marker.expiresAtMs].every(Number.isFinite) ? marker : "damaged";
-  } catch (error) {
-    if (error instanceof SyntaxError) return "damaged";
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
+    await this.#requested.remove();
+    await this.#claimed.remove();
   }
 }
