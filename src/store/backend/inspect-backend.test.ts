@@ -116,7 +116,8 @@ test("a prepared database counts only if it is intact and has the snapshot's ind
     const disk = await create(1, { prepared: 3 });
     assert.equal((await inspect(disk, { preparedIndex: 3 })).index, 3);
     assert.equal((await inspect(disk, { preparedIndex: 2 })).index, 1);
-    await flip(disk, name, 1);
+    // A damaged value would leave the database usable.
+    await (name.endsWith(".seg") ? disk.remove(`${dir}/${name}`) : flip(disk, name, 1));
     assert.equal((await inspect(disk, { preparedIndex: 3 })).index, 1);
     const backend = await open(disk);
     assert.equal(await backend.completeSuccessor(), undefined);

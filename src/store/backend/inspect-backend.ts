@@ -88,9 +88,14 @@ export async function inspectDatabase(
       (async function* () {
         yield descriptors;
       })(),
+      buckets.outlinePieces,
     );
     for (const segment of log.segments) if (segment.isSealed) freeBuffer(await segment.readHeads());
     let damage: string | undefined;
+    // An unsealed segment is always verified, as the rewrite after the first write will read it.
+    for (const segment of log.segments.filter(({ isSealed }) => !isSealed)) {
+      damage ??= await segment.verify().then(() => undefined, describeDamage);
+    }
     for (const source of verifiesAll ? [disk, uncached] : []) {
       damage ??= await log.scrub(source).then(() => undefined, describeDamage);
     }

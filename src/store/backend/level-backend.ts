@@ -420,14 +420,14 @@ export class LevelBackend implements Backend {
     const batch = this.#open;
     const segments = this.history.takeChanges();
     for (const { key, value } of segments.descriptors) batch.set({ storedKey: storedKey("segments", key), value });
-    if (batch.size === 0 && !isNeverEmpty && !(sync && this.#isUnsynced)) return;
+    if (batch.size + segments.outlines.length === 0 && !isNeverEmpty && !(sync && this.#isUnsynced)) return;
     const bytes = batch.bytes + segments.bytes;
     this.#open = new Batch();
     this.#writing = { batch, bytes };
     try {
       const operations = this.#checksums.prepare(batch, this.#level, this.#clock);
       await this.#writeFiles(async () => {
-        await this.#writer.write({ segments, operations: await operations, bytes }, sync);
+        await this.#writer.write({ segments, operations: segments.outlines.concat(await operations), bytes }, sync);
         this.#checksums.written();
         this.#isUnsynced = !sync;
       });

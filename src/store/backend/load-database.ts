@@ -6,6 +6,7 @@ import type { Databases, OpenDatabase } from "./databases.ts";
 import { mergedIterator } from "./merged-iterator.ts";
 import { findOldGeneration, type Migration, migrate, removeOldData } from "./migrate.ts";
 import { findPosition } from "./position.ts";
+import { readOutlinePieces } from "./segments/outline.ts";
 import { SegmentLog, segmentBytesDefault } from "./segments/segment-log.ts";
 
 /** An open database of the current format. */
@@ -43,7 +44,7 @@ export async function loadDatabase(database: OpenDatabase, databases: Databases)
         cause instanceof BackendError ? cause : new BackendError("read", `Cannot read bucket ${bucket}`, { cause }),
       );
     const meta = (await Array.fromAsync(entries("meta"))).flat();
-    await log.load(entries("segments"));
+    await log.load(entries("segments"), await readOutlinePieces(level));
     // Without a root record, LevelDB's files may have been lost. The segments are then kept, as they are the only data
     // left.
     if (root !== undefined) await log.removeUnlisted();

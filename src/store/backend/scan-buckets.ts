@@ -6,6 +6,7 @@ import { decodeRoot, hasValidChecksum, removeChecksum, rootKey, staleBucketError
 import { checkPage, findOldPrefix, isMark, type MigrationProgress, parseOldGeneration, withMark } from "./migrate.ts";
 import { findPosition } from "./position.ts";
 import { readDatabase } from "./recovery/read-database.ts";
+import { isOutlineKey, type OutlinePiece } from "./segments/outline.ts";
 import type { Revision } from "./segments/records.ts";
 
 interface ScanOptions {
@@ -18,6 +19,7 @@ interface ScannedBuckets {
   readonly position: ConsistentIndex;
   readonly members: readonly BucketEntry[];
   readonly descriptors: readonly BucketEntry[];
+  readonly outlinePieces: readonly OutlinePiece[];
 }
 
 interface Scanner {
@@ -47,6 +49,7 @@ export async function scanBuckets(
 
 function scanCurrentFormat(root: Buffer | undefined): Scanner {
   const sums = decodeRoot(root);
+  const outlinePieces: OutlinePiece[] = [];
   const [meta, members, descriptors]: [BucketEntry[], BucketEntry[], BucketEntry[]] = [[], [], []];
   const kept = new Map([
     [bucketNumbers.meta, meta],
@@ -56,6 +59,7 @@ function scanCurrentFormat(root: Buffer | undefined): Scanner {
   return {
     add(chunk) {
       for (const [key, stored] of chunk) {
+        if (isOutlineKey(key)) outlinePieces.push([key, Buffer.from(stored)]);
         const number = key[0]! - firstPrefix;
         if (sums[number] === undefined) continue;
         const value = removeChecksum(key, stored);
@@ -65,7 +69,7 @@ function scanCurrentFormat(root: Buffer | undefined): Scanner {
     },
     finish() {
       for (const bucket of levelBuckets) if (sums[bucketNumbers[bucket]] !== 0) throw staleBucketError(bucket);
-      return { position: findPosition(meta), members, descriptors };
+      return { position: findPosition(meta), members, descriptors, outlinePieces };
     },
   };
 }
@@ -90,7 +94,7 @@ function scanOldFormat(generation: number, onProgress: ScanOptions["onMigration"
       }
       onProgress?.({ doneBytes, totalBytes: undefined });
     },
-    finish: () => ({ position: withMark(findPosition(meta), mark), members, descriptors: [] }),
+    finish: () => ({ position: withMark(findPosition(meta), mark), members, descriptors: [], outlinePieces: [] }),
   };
 }
 

@@ -40,7 +40,7 @@ export function chooseRewrite<Segment extends SegmentUse>(
   if (dead !== undefined) return [dead];
   const isWasteful =
     garbageShare(segments) > garbageShareMax && sum(segments, "deadBytes") >= garbageSegmentsMin * policy.segmentBytes;
-  // An unsealed segment from an earlier process is rewritten too, because every start has to read all of it.
+  // An unsealed segment from an earlier process is rewritten too, because its heads take memory.
   const chosen = isWasteful
     ? segments.reduce((worst, segment) => (garbageShare([segment]) > garbageShare([worst]) ? segment : worst))
     : idle.find(({ isSealed }) => !isSealed);

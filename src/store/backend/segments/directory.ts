@@ -45,13 +45,14 @@ export class SegmentDirectory implements DirectorySize {
     return directory;
   }
 
-  encode(): Buffer {
+  /** @param from the number of records and blocks to leave out */
+  encode(from: DirectorySize = { records: 0, blocks: 0 }): Buffer {
     const { records, blocks } = this;
     const arrays = [
-      ...[this.mains, this.subs, this.#ends].map((array) => array.subarray(0, records)),
-      ...[this.#blockFirsts, this.#blockCrcs].map((array) => array.subarray(0, blocks)),
+      ...[this.mains, this.subs, this.#ends].map((array) => array.subarray(from.records, records)),
+      ...[this.#blockFirsts, this.#blockCrcs].map((array) => array.subarray(from.blocks, blocks)),
     ];
-    const bytes = Buffer.allocUnsafeSlow(directoryBytes(this));
+    const bytes = Buffer.allocUnsafeSlow(directoryBytes(this) - directoryBytes(from));
     let at = 0;
     for (const { buffer, byteOffset, byteLength } of arrays)
       at += Buffer.from(buffer, byteOffset, byteLength).copy(bytes, at);
@@ -65,24 +66,45 @@ export class SegmentDirectory implements DirectorySize {
   /** Adds whole records, as a new block or to the last one. */
   append(records: Buffer, isNewBlock: boolean): void {
     if (isNewBlock) {
-      if (this.blocks === this.#blockFirsts.length) {
-        this.#blockFirsts = grown(this.#blockFirsts, Uint32Array);
-        this.#blockCrcs = grown(this.#blockCrcs, Uint32Array);
-      }
+      this.#reserveBlocks(this.blocks + 1);
       this.#blockFirsts[this.blocks++] = this.records;
     }
     this.#blockCrcs[this.blocks - 1] = crc32(records, this.#blockCrcs[this.blocks - 1]);
     const start = this.dataBytes;
     for (let offset = 0; offset < records.length; this.records++) {
-      if (this.records === this.mains.length) {
-        this.mains = grown(this.mains, Float64Array);
-        this.subs = grown(this.subs, Uint32Array);
-        this.#ends = grown(this.#ends, Uint32Array);
-      }
+      this.#reserveRecords(this.records + 1);
       this.mains[this.records] = recordMain(records, offset);
       this.subs[this.records] = recordSub(records, offset);
       offset = recordEnd(records, offset);
       this.#ends[this.records] = start + offset;
+    }
+  }
+
+  /** Adds a decoded part of a directory. Its blocks replace those from `firstBlock` on. */
+  extend(part: SegmentDirectory, firstBlock: number): void {
+    this.#reserveRecords(this.records + part.records);
+    this.mains.set(part.mains, this.records);
+    this.subs.set(part.subs, this.records);
+    this.#ends.set(part.#ends, this.records);
+    this.records += part.records;
+    this.blocks = firstBlock + part.blocks;
+    this.#reserveBlocks(this.blocks);
+    this.#blockFirsts.set(part.#blockFirsts, firstBlock);
+    this.#blockCrcs.set(part.#blockCrcs, firstBlock);
+  }
+
+  #reserveRecords(records: number): void {
+    while (records > this.mains.length) {
+      this.mains = grown(this.mains, Float64Array);
+      this.subs = grown(this.subs, Uint32Array);
+      this.#ends = grown(this.#ends, Uint32Array);
+    }
+  }
+
+  #reserveBlocks(blocks: number): void {
+    while (blocks > this.#blockFirsts.length) {
+      this.#blockFirsts = grown(this.#blockFirsts, Uint32Array);
+      this.#blockCrcs = grown(this.#blockCrcs, Uint32Array);
     }
   }
 

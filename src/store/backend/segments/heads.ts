@@ -35,6 +35,20 @@ export class HeadWriter {
     return [...this.#full, this.#chunk.subarray(0, this.#filled)].filter(({ length }) => length > 0);
   }
 
+  /** Views of the heads after the first `bytes`. */
+  *after(bytes: number): Generator<Buffer, void> {
+    for (const chunk of this.chunks) {
+      if (bytes < chunk.length) yield chunk.subarray(Math.max(0, bytes));
+      bytes -= chunk.length;
+    }
+  }
+
+  addEncoded(heads: Buffer): void {
+    this.#reserve(heads.length);
+    this.#filled += heads.copy(this.#chunk, this.#filled);
+    this.byteLength += heads.length;
+  }
+
   add(records: Buffer, offset: number): void {
     const start = recordPayloadStart(offset);
     const end = recordEnd(records, offset);

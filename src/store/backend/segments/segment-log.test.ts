@@ -192,11 +192,10 @@ test("blocks that are swapped, zeroed, truncated or of another segment are not r
   }
 });
 
-test("a start rejects a missing file, a damaged directory and damaged unsealed records, and leaks no file", async () => {
+test("a start rejects a missing file and a damaged directory, and leaks no file", async () => {
   const cases = [
     [names[1]!, undefined, /000002\.seg is damaged: the file is missing/],
     [names[1]!, (bytes: Buffer) => flipBit(bytes.length - 1)(bytes), /checksum mismatch in its directory/],
-    [names[2]!, flipBit(50), /000003\.seg is damaged: checksum mismatch in its records/],
   ] as const;
   for (const [name, change, message] of cases) {
     const { stores, disk, backend } = await openFilled();

@@ -7,15 +7,17 @@ import {
   type ReadOnlyDisk,
 } from "../../../platform/base/index.ts";
 import type { BackendError } from "../backend-error.ts";
+import type { LevelOperation } from "../level-port.ts";
 import { findByRevision } from "./directory.ts";
 import { HistoryView } from "./history-view.ts";
+import { groupPieces, type OutlinePiece } from "./outline.ts";
 import { cutBlocks } from "./records.ts";
 import { Segment } from "./segment.ts";
 import { parseSegmentName, type SegmentFile, type SegmentHost } from "./segment-file.ts";
 import { Verdicts } from "./verdicts.ts";
 
 /**
- * A segment is sealed at this size. Larger segments would slow down a start, which reads the unsealed one in full.
+ * A segment is sealed at this size. Larger segments would take longer to rewrite, as each process does with one.
  * Smaller segments would need more file descriptors.
  */
 export const segmentBytesDefault = 32 << 20;
@@ -70,6 +72,8 @@ export interface SegmentLogOptions {
 export interface SegmentChanges {
   /** The descriptors to write to LevelDB. The value is undefined for a segment that no longer exists. */
   readonly descriptors: readonly { readonly key: Buffer; readonly value: Buffer | undefined }[];
+  /** To be written unchanged and in order, in the same batch. */
+  readonly outlines: readonly LevelOperation[];
   readonly bytes: number;
   /** Writes and syncs the segment files. It must succeed before the descriptors are written, and may be retried. */
   write(): Promise<void>;
@@ -89,6 +93,8 @@ export class SegmentLog implements HistoryLog {
   readonly #files = new Set<SegmentFile>();
   readonly #changed = new Set<Segment>();
   #removed: Segment[] = [];
+  /** Pieces of outlines whose segments release 1.1 has removed. */
+  #stalePieces: OutlinePiece[] = [];
   #active: Segment | undefined;
   #observer: HistoryObserver | undefined;
   #lastNumber = 0;
@@ -110,14 +116,20 @@ export class SegmentLog implements HistoryLog {
   }
 
   /** Opens the stored segments. @throws {BackendError} */
-  async load(descriptors: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>): Promise<void> {
+  async load(
+    descriptors: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>,
+    outlinePieces: readonly OutlinePiece[] = [],
+  ): Promise<void> {
+    const pieces = groupPieces(outlinePieces);
     await this.verdicts.load();
     // All descriptors are read before any is used, because a stale one is detected only at the end of the bucket.
     for (const { key, value } of (await Array.fromAsync(descriptors)).flat()) {
       const segment = this.#track(new Segment(this.#host, key.readUInt32BE()));
-      await segment.load(value);
+      await segment.load(value, pieces.get(segment.number) ?? []);
+      pieces.delete(segment.number);
       this.segments.push(segment);
     }
+    this.#stalePieces = [...pieces.values()].flat();
     this.segments.sort(({ directory: a }, { directory: b }) => a.mains[0]! - b.mains[0]! || a.subs[0]! - b.subs[0]!);
     for (const { number } of await this.#listFiles()) this.#lastNumber = Math.max(this.#lastNumber, number);
   }
@@ -220,17 +232,22 @@ export class SegmentLog implements HistoryLog {
       ...changed.map((segment) => ({ key: descriptorKey(segment), value: segment.describe() })),
       ...this.#removed.map((segment) => ({ key: descriptorKey(segment), value: undefined })),
     ];
+    const outlines = [
+      ...this.#stalePieces.splice(0).map(([key]) => ({ type: "del" as const, key })),
+      ...changed.flatMap((segment) => segment.updateOutline()),
+      ...this.#removed.flatMap(({ outline }) => outline.remove()),
+    ];
     const appends = this.takeAppends();
     this.#changed.clear();
     this.#removed = [];
-    return { descriptors, ...appends };
+    return { descriptors, outlines, ...appends };
   }
 
   /**
    * Prepares a write of the appended bytes alone. The segments stay marked as changed, because the bytes are not
    * committed until their descriptors are written.
    */
-  takeAppends(): Omit<SegmentChanges, "descriptors"> {
+  takeAppends(): Pick<SegmentChanges, "bytes" | "write"> {
     const ends = [...this.#changed].map(({ file }) => ({ file, end: file.byteLength }));
     const bytes = this.#appendedBytes;
     this.#appendedBytes = 0;

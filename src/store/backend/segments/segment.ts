@@ -10,12 +10,16 @@
 //   16  bytes of heads         20  CRC-32 of the heads
 //   24  CRC-32 of the directory, or of all records if the segment is not sealed
 //   28  a bitmap of the records that compaction has removed
+//
+// Until the segment is sealed, LevelDB also has its heads and directory: see outline.ts.
 import { crc32 } from "node:zlib";
 import { assert, freeBuffer, type ReadOnlyFile } from "../../../platform/base/index.ts";
+import type { LevelOperation } from "../level-port.ts";
 import { Bitmap } from "./bitmap.ts";
 import { directoryBytes, SegmentDirectory } from "./directory.ts";
 import { HeadWriter } from "./heads.ts";
 import { type LiveRecords, liveRuns } from "./live-blocks.ts";
+import { decodeOutline, type OutlinePiece, OutlineWriter } from "./outline.ts";
 import { cutBlocks, recordEnd } from "./records.ts";
 import { SegmentFile, type SegmentHost } from "./segment-file.ts";
 
@@ -32,9 +36,24 @@ interface CheckedRange {
   readonly source?: ReadOnlyFile | undefined;
 }
 
+function decodeDescriptor(descriptor: Buffer) {
+  const number = (at: number): number => descriptor.readUInt32LE(at);
+  return {
+    isSealed: number(0) === 1,
+    dataBytes: number(4),
+    records: number(8),
+    blocks: number(12),
+    headsBytes: number(16),
+    headsCrc: number(20),
+    crc: number(24),
+    dead: new Bitmap(descriptor.subarray(bitmapAt)),
+  };
+}
+
 export class Segment {
   readonly number: number;
   readonly file: SegmentFile;
+  readonly outline: OutlineWriter;
   directory = new SegmentDirectory();
   /** Records that compaction has removed. They stay in the file until the segment is rewritten. */
   dead = new Bitmap();
@@ -44,25 +63,36 @@ export class Segment {
 
   constructor(host: SegmentHost, number: number) {
     this.number = number;
+    this.outline = new OutlineWriter(number);
     this.file = new SegmentFile(host, number);
   }
 
-  /** Loads the directory of a stored segment. Only an unsealed one is read in full. @throws {BackendError} */
-  async load(descriptor: Buffer): Promise<void> {
-    const number = (at: number): number => descriptor.readUInt32LE(at);
-    const dataBytes = number(4);
-    if (number(0) === 1) {
-      const size = { records: number(8), blocks: number(12) };
-      this.#state = { kind: "sealed", headsBytes: number(16), headsCrc: number(20), directoryCrc: number(24) };
-      await this.file.open(dataBytes + number(16) + directoryBytes(size));
-      this.directory = SegmentDirectory.decode(await this.#readDirectory(dataBytes + number(16), number(24)), size);
+  /** Loads the directory. Only an unsealed segment without an outline is read in full. @throws {BackendError} */
+  async load(descriptor: Buffer, pieces: readonly OutlinePiece[]): Promise<void> {
+    const { isSealed, dataBytes, headsBytes, headsCrc, crc, dead, ...size } = decodeDescriptor(descriptor);
+    const { directory, heads, dataCrc } = decodeOutline(pieces);
+    await this.file.open(isSealed ? dataBytes + headsBytes + directoryBytes(size) : dataBytes);
+    if (isSealed) {
+      this.#state = { kind: "sealed", headsBytes, headsCrc, directoryCrc: crc };
+      this.directory = SegmentDirectory.decode(await this.#readDirectory(dataBytes + headsBytes, crc), size);
+    } else if (directory.dataBytes === dataBytes && dataCrc === crc) {
+      this.#state = { kind: "unsealed", heads, dataCrc };
+      this.directory = directory;
     } else {
-      await this.file.open(dataBytes);
-      const records = await this.#readChecked("its records", { start: 0, end: dataBytes, crc: number(24) });
+      const records = await this.#readChecked("its records", { start: 0, end: dataBytes, crc });
       for (const block of cutBlocks(records)) this.#index(block, true);
       freeBuffer(records);
     }
-    for (const ordinal of new Bitmap(descriptor.subarray(bitmapAt)).without(this.dead)) this.remove(ordinal);
+    this.outline.adopt(pieces, size.records);
+    for (const ordinal of dead.without(this.dead)) this.remove(ordinal);
+  }
+
+  /** The operations that make the stored outline match `describe`. */
+  updateOutline(): LevelOperation[] {
+    const state = this.#state;
+    return state.kind === "sealed"
+      ? this.outline.remove()
+      : this.outline.update({ ...state, directory: this.directory });
   }
 
   describe(): Buffer {
