@@ -67,6 +67,10 @@ async function assertMigrated(disk: MemoryDisk, message = "migrated"): Promise<v
   assert.deepEqual(await listSegmentFiles(disk), listSegmentNames(backend), message);
   await backend.close();
   assert.equal(disk.openFiles, 0, message);
+  for (const { name } of await disk.readDirectory("/store")) {
+    if (name.endsWith(".seg")) continue;
+    assert.ok(!(await disk.readFile(`/store/${name}`)).includes(records[1]!), `${message}: ${name} has old data`);
+  }
   assert.match((await listOldPairs(disk)).join(), /^00 03\w+$/, message);
 }
 

@@ -20,6 +20,8 @@ import type { SegmentLog } from "./segments/segment-log.ts";
 const generationSpan = 16;
 const oldKeys: StoredBounds = { gte: Buffer.from([1]), lt: Buffer.from([2 * generationSpan]) };
 const newKeys: StoredBounds = { gte: Buffer.from([firstPrefix]), lt: Buffer.from([0xff]) };
+/** Among the old keys, after their buckets. It exists until their tables have been compacted. */
+const cleanupKey = Buffer.from([2 * generationSpan - 1]);
 const markSuffix = Buffer.from("\0consistent_index");
 
 /** Bytes that are converted before they are written. */
@@ -109,9 +111,11 @@ async function convert(migration: Migration, { generation, totalBytes, writer }:
 /** Removes the old format's keys from a migrated database. It runs at every start, as a crash may interrupt it. */
 export async function removeOldData({ level, makeDurable }: Migration): Promise<void> {
   if ((await level.last(oldKeys)) === undefined) return;
-  await level.clear(oldKeys);
+  await level.batch([{ type: "put", key: cleanupKey, value: Buffer.alloc(0) }], { sync: false });
+  await level.clear({ gte: oldKeys.gte, lt: cleanupKey });
   await makeDurable();
   await level.compact(oldKeys);
+  await level.batch([{ type: "del", key: cleanupKey }], { sync: false });
 }
 
 /** Returns the uncompressed size of the old data, which requires reading it, and checks for enough disk space. */
