@@ -47,7 +47,9 @@ export class Checksums {
     const operations: LevelOperation[] = [];
     const changes = batch.changes()[Symbol.iterator]();
     for (let slice = take(changes); slice.length > 0; slice = take(changes)) {
-      const previous = await level.getMany(slice.map(({ storedKey }) => storedKey));
+      const previous = await level.getMany(slice.map(({ storedKey }) => storedKey)).catch((cause: unknown) => {
+        throw new BackendError("read", "Cannot read the values that a batch replaces", { cause });
+      });
       for (const [at, { storedKey: key, value }] of slice.entries()) {
         const place = key[0]! - firstPrefix;
         const replaced = previous[at];

@@ -20,6 +20,7 @@ import type { MigrationProgress } from "./migrate.ts";
 import { DatabasePointers, numberPattern } from "./pointers.ts";
 import { ReceivedFiles } from "./received-files.ts";
 import { repairDatabase } from "./recovery/repair-database.ts";
+import { checkFormat } from "./scan-buckets.ts";
 import type { SharedFile } from "./shared-files.ts";
 
 const unfinishedSuffix = ".tmp";
@@ -89,12 +90,12 @@ export class Databases {
     // previous database is removed below.
     await disk.syncDirectory(this.#dir);
     const path = await this.#pointers.findInUse();
+    await checkFormat(disk, path);
     await this.#repair(path);
     const level = await this.#engine.open(path, { create: path === this.#dir });
     try {
+      await this.#pointers.repair(path);
       this.#successor = await this.#pointers.findPrepared();
-      // A damaged pointer must not come to name a later, incomplete database.
-      if (this.#successor === undefined) await this.#pointers.prepared.remove();
       await this.#removeLeftovers([path, this.#successor]);
     } catch (error) {
       await level.close();

@@ -1,7 +1,7 @@
 export * from "./backend.ts";
-export { BackendError } from "./backend-error.ts";
+export { BackendError, NewerFormatError } from "./backend-error.ts";
 export { isDamage } from "./damage.ts";
-export { type InspectedBackend, inspectBackend } from "./inspect-backend.ts";
+export { findBackendGap, type InspectedBackend, inspectBackend } from "./inspect-backend.ts";
 export type { MigrationProgress } from "./migrate.ts";
 export { moveAside, removeAside } from "./move-aside.ts";
 export { openLevelBackend } from "./open-level.ts";

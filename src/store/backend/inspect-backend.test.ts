@@ -138,10 +138,23 @@ test("an older format has the position of its mark", async () => {
 test("a newer format is not damage", async () => {
   const disk = await createWithRoot(Buffer.of(4, 1, 2));
   assert.partialDeepStrictEqual(await inspect(disk), { kind: "newer", format: 4 });
+  const before = await disk.readDirectory(dir);
   await assert.rejects(open(disk), { code: "newer" });
+  assert.deepEqual(await disk.readDirectory(dir), before);
 });
 
 test("a root record may omit empty buckets", async () => {
   const disk = await createWithRoot(Buffer.of(3, 0, 0, 0, 0));
   assert.equal((await inspect(await create(2, { disk }))).index, 2);
+});
+
+test("a damaged IN-USE is rewritten if there is only one database", async () => {
+  const disk = await create(1, { prepared: 3 });
+  const successor = (await (await open(disk)).completeSuccessor())!;
+  await successor.takeOver();
+  await successor.backend.close();
+  await flip(disk, "IN-USE", 0);
+  assert.equal((await inspect(disk)).index, 3);
+  await (await open(disk)).close();
+  assert.equal(`${await disk.readFile(`${dir}/IN-USE`)}`, "1\n");
 });

@@ -6,6 +6,7 @@ import { isDamage } from "./damage.ts";
 import { isDatabaseFile, isSegment } from "./database-files.ts";
 import type { MigrationProgress } from "./migrate.ts";
 import { DatabasePointers } from "./pointers.ts";
+import { findGap } from "./recovery/repair-database.ts";
 import { salvageMembers, scanBuckets } from "./scan-buckets.ts";
 import { SegmentLog, segmentBytesDefault, suspectName } from "./segments/segment-log.ts";
 
@@ -58,6 +59,11 @@ export async function inspectBackend(disk: Disk, options: InspectBackendOptions)
   return prepared.kind === "newer" || (prepared.kind === "usable" && prepared.position.index === preparedIndex)
     ? prepared
     : inUse;
+}
+
+/** Describes the gap at which opening a usable backend would drop batches, if there is one. */
+export async function findBackendGap(disk: Disk, dir: string): Promise<string | undefined> {
+  return findGap(disk, await new DatabasePointers(disk, dir).findInUse());
 }
 
 /** Inspects one of the databases in a store's directory. */

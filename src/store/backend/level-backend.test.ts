@@ -69,7 +69,7 @@ test("a damaged consistent index is rejected, and the error names it", async () 
     await assert.rejects(disk.open(), { code: "corrupt", message: /Cannot use the log position/ });
     const key = storedKey("meta", bytes("consistent_index"));
     disk.tamper((pairs) => pairs.set(key.toString("latin1"), damaged));
-    await assert.rejects(disk.open(), { code: "corrupt", message: new RegExp(`at key ${key.toString("hex")}`) });
+    await assert.rejects(disk.open(), { code: "corrupt", message: /in bucket meta/ });
   }
 });
 

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Level } from "level";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { hostDisk } from "../../platform/host/index.ts";
 import { isDatabase, LevelDatabase } from "./level-database.ts";
 import { batchSliceBytesMax } from "./limits.ts";
 
@@ -17,7 +18,7 @@ async function openDatabase(t: TestContext): Promise<LevelDatabase> {
   const level = new Level<Buffer, Buffer>(path, { keyEncoding: "buffer", valueEncoding: "buffer" });
   assert.ok(isDatabase(level));
   await level.open(tuning);
-  const database = new LevelDatabase(level, { path, tuning, clock: new ManualClock() });
+  const database = new LevelDatabase(level, { path, tuning, disk: hostDisk(), clock: new ManualClock() });
   const pairs = ["a", "b", "c"].map((key) => ({ type: "put" as const, key: bytes(key) }));
   await database.batch(
     pairs.map((pair) => ({ ...pair, value: bytes("v") })),

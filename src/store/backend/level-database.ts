@@ -1,10 +1,11 @@
 import { readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Level } from "level";
-import { type Clock, isDiskFull } from "../../platform/base/index.ts";
+import { type Clock, type Disk, isDiskFull } from "../../platform/base/index.ts";
 import { copyDatabase } from "./copy-database.ts";
 import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "./level-port.ts";
 import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
+import { flushLogs } from "./recovery/flush-logs.ts";
 
 /** Maximum memory for the key-values that an iteration reads ahead. */
 const readAheadBytesMax = 1 << 20;
@@ -21,6 +22,7 @@ export function isDatabase(level: Level<Buffer, Buffer>): level is Database {
 
 interface LevelDatabaseOptions {
   readonly path: string;
+  readonly disk: Disk;
   /** The options that the database was opened with. */
   readonly tuning: { readonly writeBufferSize: number };
   /** Lets a large batch yield to the event loop. Without a clock, a batch of any size is copied in one tick. */
@@ -160,7 +162,7 @@ export class LevelDatabase implements LevelPort {
   }
 
   async #recover(bytes: number): Promise<boolean> {
-    const { path, tuning } = this.#options;
+    const { path, tuning, disk } = this.#options;
     if ((await findFreeBytes(path)) < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
     this.#reopening ??= Promise.withResolvers<void>();
     let isStillFull = false;
@@ -168,6 +170,7 @@ export class LevelDatabase implements LevelPort {
       await this.#waitForIterators();
       await this.#database.close();
       this.#opening = {};
+      await flushLogs(disk, path);
       await this.#database.open({ ...tuning });
       return true;
     } catch (error) {

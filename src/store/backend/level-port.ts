@@ -64,7 +64,7 @@ export interface LevelPort {
 export interface LevelEngine {
   /** Rejects if the database is damaged or already open, or if it does not exist and must not be created. */
   open(path: string, options: { readonly create: boolean }): Promise<LevelPort>;
-  /** Verifies the tables of a database, which may be open. @throws {BackendError} "corrupt" */
+  /** Verifies the files of an open database. @throws {BackendError} "corrupt" */
   verify?(disk: ReadOnlyDisk, path: string): Promise<void>;
   /** Removes the files of a closed database, and no others. */
   remove(path: string): Promise<void>;

@@ -7,7 +7,8 @@ import type { DatabasesOptions } from "./databases.ts";
 import { findFreeBytes, isDatabase, LevelDatabase } from "./level-database.ts";
 import type { LevelEngine } from "./level-port.ts";
 import { openBackend } from "./open-backend.ts";
-import { verifyTables } from "./recovery/verify-tables.ts";
+import { flushLogs } from "./recovery/flush-logs.ts";
+import { verifyOpenDatabase, verifyTables } from "./recovery/verify-tables.ts";
 
 interface LevelOptions extends Pick<DatabasesOptions, "segmentBytes" | "onMigration"> {
   /** Created with mode 0700 if it does not exist. */
@@ -56,13 +57,22 @@ function levelEngine(options: LevelOptions): LevelEngine {
   };
   return {
     async open(path, { create }) {
+      await rejectLocked(path);
       await verifyTables(options.disk, path);
+      await flushLogs(options.disk, path);
       const database = new Level<Buffer, Buffer>(path, encodings);
       assert(isDatabase(database), "level on Node.js is LevelDB");
       await database.open({ ...tuning, createIfMissing: create });
-      return new LevelDatabase(database, { path, tuning, clock: options.clock });
+      return new LevelDatabase(database, { path, tuning, disk: options.disk, clock: options.clock });
     },
-    verify: verifyTables,
+    verify: verifyOpenDatabase,
     remove: (path) => removeDatabaseFiles(options.disk, path),
   };
+}
+
+/** With these options, LevelDB takes its lock and then fails without reading any data. */
+async function rejectLocked(path: string): Promise<void> {
+  await new Level(path).open({ createIfMissing: false, errorIfExists: true }).catch((error: Error) => {
+    if ((error.cause as NodeJS.ErrnoException | undefined)?.code === "LEVEL_LOCKED") throw error;
+  });
 }

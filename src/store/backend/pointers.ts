@@ -26,13 +26,14 @@ export class DatabasePointers {
   /** The path of the database in use. @throws {BackendError} "corrupt" */
   async findInUse(): Promise<string> {
     const number = await this.inUse.read();
-    if (number === undefined) {
-      // The original database is removed only once IN-USE is durable. Without either, the pointer has been lost.
-      const hasOriginal = (await this.#disk.readDirectory(this.#dir)).some(({ name }) => isContent(name));
-      if (hasOriginal || (await this.listNumbered()).length === 0) return this.#dir;
-    }
     const path = await this.#resolve(number);
     if (path !== undefined) return path;
+    const hasOriginal = (await this.#disk.readDirectory(this.#dir)).some(({ name }) => isContent(name));
+    const numbered = await this.listNumbered();
+    // The original database is removed only once IN-USE is durable. Without either, the pointer has been lost.
+    if (number === undefined && (hasOriginal || numbered.length === 0)) return this.#dir;
+    // A damaged pointer can only have named the one database that there is.
+    if (number !== undefined && !hasOriginal && numbered.length === 1) return numbered[0]!;
     const found = typeof number === "number" ? `found ${number}` : `but it is ${number ?? "missing"}`;
     throw new BackendError(
       "corrupt",
@@ -44,6 +45,13 @@ export class DatabasePointers {
   async findPrepared(): Promise<string | undefined> {
     const number = await this.prepared.read();
     return number === undefined || number === (await this.inUse.read()) ? undefined : this.#resolve(number);
+  }
+
+  /** Rewrites a damaged IN-USE, and removes a damaged PREPARED. Either could come to name a later database. */
+  async repair(pathInUse: string): Promise<void> {
+    const number = Number(pathInUse.slice(this.#dir.length + 1));
+    if (pathInUse !== this.#dir && (await this.inUse.read()) !== number) await this.inUse.write(number);
+    if ((await this.findPrepared()) === undefined) await this.prepared.remove();
   }
 
   /** The paths of the numbered databases, oldest first. */

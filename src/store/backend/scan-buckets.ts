@@ -47,6 +47,12 @@ export async function scanBuckets(
   return scanner?.finish();
 }
 
+/** Reads only the root record. @throws {BackendError} "corrupt" or "newer" */
+export async function checkFormat(disk: ReadOnlyDisk, path: string): Promise<void> {
+  const [root] = (await Array.fromAsync(readDatabase(disk, path, { lastKey: rootKey }))).flat();
+  if (root !== undefined && parseOldGeneration(...root) === undefined) decodeRoot(root[1]);
+}
+
 function scanCurrentFormat(root: Buffer | undefined): Scanner {
   const sums = decodeRoot(root);
   const outlinePieces: OutlinePiece[] = [];

@@ -21,11 +21,11 @@ export async function listContent(disk: FileReader, path: string): Promise<strin
   return names.filter(isContent).sort((a, b) => parseFileNumber(a) - parseFileNumber(b));
 }
 
-function parseFileNumber(name: string): number {
+export function parseFileNumber(name: string): number {
   return Number(/\d+/.exec(name)?.[0] ?? 0);
 }
 
-function formatTableName(number: number): string {
+export function formatTableName(number: number): string {
   return `${`${number}`.padStart(6, "0")}.ldb`;
 }
 
@@ -42,20 +42,12 @@ export async function findLiveFiles(
   { wasComplete = false } = {},
 ): Promise<LiveFiles | undefined> {
   const names = await listContent(disk, path);
-  const tables = new Map(names.filter(isTable).map((name) => [parseFileNumber(name), name]));
+  const tables = new Set(names.filter(isTable).map(parseFileNumber));
   for (const name of names.filter((one) => one.startsWith("MANIFEST-")).reverse()) {
     const bytes = await disk.readFile(`${path}/${name}`);
     const manifest = readManifest(bytes, (table) => tables.has(table));
     if (manifest === undefined) continue;
-    const isLive = (number: number): boolean => number >= manifest.logNumber || number === manifest.previousLog;
-    return {
-      manifest: { ...manifest, name, fileBytes: bytes.length },
-      tables: [...manifest.tables].map(([number, firstKey]) => ({
-        name: tables.get(number) ?? formatTableName(number),
-        firstKey,
-      })),
-      logs: names.filter((one) => isLog(one) && isLive(parseFileNumber(one))),
-    };
+    return { manifest: { ...manifest, name, fileBytes: bytes.length }, ...selectFiles(manifest, names) };
   }
   // LevelDB would either create a new database and delete the data, or only report a missing file.
   const damage = new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is intact`);
@@ -64,7 +56,24 @@ export async function findLiveFiles(
   for (const name of names) {
     const bytes = await disk.readFile(`${path}/${name}`);
     if (isLog(name) && hasRecordsAfter(bytes, -1)) throw damage;
-    if (name === "CURRENT" && !/^MANIFEST-\d+\n$/.test(bytes.toString("latin1"))) throw damage;
+    if (name === "CURRENT" && parseCurrent(bytes) === undefined) throw damage;
   }
   return undefined;
+}
+
+export function selectFiles(manifest: Manifest, names: readonly string[]): Pick<LiveFiles, "tables" | "logs"> {
+  const tables = new Map(names.filter(isTable).map((name) => [parseFileNumber(name), name]));
+  const isLive = (number: number): boolean => number >= manifest.logNumber || number === manifest.previousLog;
+  return {
+    tables: [...manifest.tables].map(([number, firstKey]) => ({
+      name: tables.get(number) ?? formatTableName(number),
+      firstKey,
+    })),
+    logs: names.filter((name) => isLog(name) && isLive(parseFileNumber(name))),
+  };
+}
+
+/** The name of the manifest in CURRENT, if it is valid. */
+export function parseCurrent(bytes: Buffer | undefined): string | undefined {
+  return bytes?.toString("latin1").match(/^(MANIFEST-\d+)\n$/)?.[1];
 }

@@ -10,6 +10,7 @@ const blockBytes = 32 << 10;
 const headBytes = 7;
 const wholeType = 1;
 const firstType = 2;
+const middleType = 3;
 const lastType = 4;
 
 interface LogRecord {
@@ -56,12 +57,61 @@ export function* scanRecords(file: Buffer, from: number): Generator<LogRecord, v
   }
 }
 
+/** The offset of the first invalid record, unless that is an unfinished append. */
+export function findRecordDamage(file: Buffer): number | undefined {
+  const end = readRecords(file).reduce((_, record) => record.end, 0);
+  return isUnfinishedAppend(file, end) ? undefined : end;
+}
+
+/** Whether at most the beginning of one record follows `end`, as during a write, or after a kill or a full disk. */
+export function isUnfinishedAppend(file: Buffer, end: number): boolean {
+  let at = end;
+  for (let fragment = fragmentAt(file, at); fragment !== undefined; fragment = fragmentAt(file, at)) {
+    if (fragment.type !== (at === end ? firstType : middleType)) return false;
+    at = fragment.end;
+  }
+  const head = skipPadding(at);
+  if (head + headBytes > file.length) return true;
+  const claimedEnd = head + headBytes + file.readUInt16LE(head + 4);
+  const types = at === end ? [wholeType, firstType] : [middleType, lastType];
+  if (!types.includes(file[head + 6]!) || claimedEnd <= file.length || claimedEnd > nextBlock(head)) return false;
+  // The checksum does not cover the length. If it matches fewer bytes, the length is damaged.
+  for (let next = head + 6, crc = 0; next < file.length; next++) {
+    crc = crc32c(crc, file, next, next + 1);
+    if (mask(crc) === file.readUInt32LE(head)) return false;
+  }
+  return true;
+}
+
+/** The bytes that append a record to a file of `fileBytes` bytes. */
+export function encodeRecord(data: Buffer, fileBytes: number): Buffer {
+  const parts: Buffer[] = [];
+  for (let at = fileBytes, done = 0, isLast = false; !isLast; ) {
+    const head = skipPadding(at);
+    const length = Math.min(data.length - done, nextBlock(head) - head - headBytes);
+    const fragment = Buffer.alloc(headBytes + length);
+    done += data.copy(fragment, headBytes, done);
+    isLast = done === data.length;
+    fragment.writeUInt16LE(length, 4);
+    if (at === fileBytes) fragment[6] = isLast ? wholeType : firstType;
+    else fragment[6] = isLast ? lastType : middleType;
+    fragment.writeUInt32LE(maskedCrc(fragment, 6, fragment.length));
+    parts.push(Buffer.alloc(head - at), fragment);
+    at = head + fragment.length;
+  }
+  return Buffer.concat(parts);
+}
+
+function skipPadding(at: number): number {
+  return nextBlock(at) - at < headBytes ? nextBlock(at) : at;
+}
+
 function nextBlock(at: number): number {
   return (Math.floor(at / blockBytes) + 1) * blockBytes;
 }
 
 function fragmentAt(file: Buffer, at: number): Fragment | undefined {
-  const head = blockBytes - (at % blockBytes) < headBytes ? nextBlock(at) : at;
+  const head = skipPadding(at);
   const start = head + headBytes;
   if (start > file.length) return undefined;
   const end = start + file.readUInt16LE(head + 4);
@@ -74,6 +124,9 @@ function fragmentAt(file: Buffer, at: number): Fragment | undefined {
 
 /** Computes LevelDB's masked CRC-32C. It is rotated and offset because the data may itself contain checksums. */
 export function maskedCrc(bytes: Buffer, start: number, end: number): number {
-  const crc = crc32c(0, bytes, start, end);
+  return mask(crc32c(0, bytes, start, end));
+}
+
+function mask(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
 }

@@ -2,7 +2,7 @@
 // varints, keys and names are length-prefixed.
 import { hasRecordsAfter, readRecords } from "./log-records.ts";
 import { keySuffixBytes } from "./table.ts";
-import { Varints } from "./varints.ts";
+import { encodeVarints, Varints } from "./varints.ts";
 
 const comparatorTag = 1;
 const logNumberTag = 2;
@@ -17,6 +17,8 @@ export interface Manifest {
   /** Logs with a lower number have been converted to tables, except the one that `previousLog` names. */
   readonly logNumber: number;
   readonly previousLog: number;
+  readonly nextFile: number;
+  readonly lastSequence: number;
   /** The numbers of the tables that belong to the database, with their first keys. */
   readonly tables: ReadonlyMap<number, string>;
   /** Length of the valid edits. What follows was being written when power failed. */
@@ -49,16 +51,21 @@ export function readManifest(file: Buffer, isThere: (table: number) => boolean):
   if (hasRecordsAfter(file, edits.at(-1)?.end ?? 0)) return undefined;
   if (edits.at(-1)?.added.keys().every(isThere) === false) edits.pop();
   const found = new Map(edits.flatMap(({ numbers }) => [...numbers]));
-  const logNumber = found.get(logNumberTag);
-  if (logNumber === undefined || !found.has(nextFileTag) || !found.has(lastSequenceTag)) {
-    return undefined;
-  }
+  const [logNumber, nextFile, lastSequence] = [logNumberTag, nextFileTag, lastSequenceTag].map((tag) => found.get(tag));
+  if (logNumber === undefined || nextFile === undefined || lastSequence === undefined) return undefined;
   const tables = new Map<number, string>();
   for (const { removed, added } of edits) {
     for (const table of removed) tables.delete(table);
     for (const [table, firstKey] of added) tables.set(table, firstKey);
   }
-  return { logNumber, previousLog: found.get(previousLogTag) ?? 0, tables, end: edits.at(-1)!.end };
+  return {
+    logNumber,
+    previousLog: found.get(previousLogTag) ?? 0,
+    nextFile,
+    lastSequence,
+    tables,
+    end: edits.at(-1)!.end,
+  };
 }
 
 function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
@@ -97,4 +104,28 @@ function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
     }
   }
   return fields.at === edit.length ? { numbers, removed, added } : undefined;
+}
+
+export interface FlushedTable {
+  readonly number: number;
+  readonly bytes: number;
+  readonly firstKey: Buffer;
+  readonly lastKey: Buffer;
+}
+
+/** An edit that replaces all logs by tables of level 0. `logNumber` must be above the numbers of all files. */
+export function encodeFlush(
+  tables: readonly FlushedTable[],
+  { logNumber, lastSequence }: Pick<Manifest, "logNumber" | "lastSequence">,
+): Buffer {
+  return Buffer.concat([
+    encodeVarints(logNumberTag, logNumber, previousLogTag, 0, nextFileTag, logNumber + 1),
+    encodeVarints(lastSequenceTag, lastSequence),
+    ...tables.flatMap(({ number, bytes, firstKey, lastKey }) => [
+      encodeVarints(newFileTag, 0, number, bytes, firstKey.length),
+      firstKey,
+      encodeVarints(lastKey.length),
+      lastKey,
+    ]),
+  ]);
 }

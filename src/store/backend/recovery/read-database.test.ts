@@ -10,6 +10,7 @@ import { testSeed } from "../../../platform/base/testing/test-run.ts";
 import { hostDisk } from "../../../platform/host/index.ts";
 import { isLog, isTable } from "../database-files.ts";
 import type { LevelOperation } from "../level-port.ts";
+import { flushLogs } from "./flush-logs.ts";
 import { readDatabase } from "./read-database.ts";
 import { repairDatabase } from "./repair-database.ts";
 
@@ -55,6 +56,11 @@ test("the reader agrees with LevelDB after overwrites, deletions, merges and gap
     if (log !== undefined && round % 3 === 0) await flip(join(path, log), random.below(100) / 100);
     const read = (await Array.fromAsync(readDatabase(disk, path))).flat();
     await repairDatabase(disk, path);
+    if (round % 2 === 1) {
+      await flushLogs(disk, path);
+      // LevelDB no longer needs to read its logs.
+      for (const name of (await readdir(path)).filter(isLog)) await writeFile(join(path, name), "unreadable");
+    }
     const batches = Array.from({ length: random.below(100) }, () => Array.from({ length: 10 }, change));
     assert.deepEqual(read, await write(path, batches), `TEST_SEED=${testSeed}, round ${round}`);
   }
@@ -82,3 +88,17 @@ for (const [file, matches, lostMax] of [
     assert.ok(found.length >= 400 - lostMax);
   });
 }
+
+test("a log that becomes several tables keeps the newest version of each key", async (t) => {
+  const path = await createDirectory(t);
+  const put = (n: number): LevelOperation => ({
+    type: "put",
+    key: Buffer.from(`${n % 9_000}`),
+    value: Buffer.from(`${n}`),
+  });
+  await write(path, [Array.from({ length: 20_000 }, (_, n) => put(n))]);
+  const read = (await Array.fromAsync(readDatabase(disk, path))).flat();
+  await flushLogs(disk, path);
+  assert.equal((await readdir(path)).filter(isTable).length, 3);
+  assert.deepEqual(await write(path, []), read);
+});

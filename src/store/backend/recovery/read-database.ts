@@ -19,6 +19,8 @@ const chunkBytesMax = 256 << 10;
 interface ReadDatabaseOptions {
   /** See `findLiveFiles`. */
   readonly wasComplete?: boolean;
+  /** Stops after this key. */
+  readonly lastKey?: Buffer;
   /**
    * Makes the reader report damage and continue. It skips bad blocks and records, reads logs past a gap, and uses all
    * files if no manifest is intact. The result may then lack keys, and have older values and deleted keys: only the
@@ -54,17 +56,22 @@ export async function* readDatabase(
     disk: options.onDamage === undefined ? disk : skipBadSectors(disk, options.onDamage),
   };
   const { tables, logs } = await chooseFiles(source);
-  const unopened = tables.toSorted((a, b) => (a.firstKey < b.firstKey ? 1 : -1));
+  const lastKey = options.lastKey?.toString("latin1");
+  const isWanted = (key: string): boolean => lastKey === undefined || key <= lastKey;
+  const unopened = tables
+    .filter(({ firstKey }) => isWanted(firstKey))
+    .sort((a, b) => (a.firstKey < b.firstKey ? 1 : -1));
   const cursors: Cursor[] = [];
   const advance = (rest: Iterator<LevelVersion>): void => {
     const { done, value: version } = rest.next();
-    if (done) return;
+    if (done || !isWanted(version.key)) return;
     // The cursors are in descending order, and mostly the same one stays last.
     let at = cursors.length;
     for (; at > 0 && compareVersions(cursors[at - 1]!.version, version) < 0; at--) cursors[at] = cursors[at - 1]!;
     cursors[at] = { version, rest };
   };
-  advance([...readChanges(await readBatches(source, logs))].sort(compareVersions).values());
+  const logged = readChanges(await readBatches(source, logs)).filter(({ key }) => isWanted(key));
+  advance([...logged].sort(compareVersions).values());
   let chunk: (readonly [Buffer, Buffer])[] = [];
   let chunkBytes = 0;
   let previousKey: string | undefined;

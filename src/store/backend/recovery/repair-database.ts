@@ -6,7 +6,8 @@
 // replayed from the member's WAL.
 import { type Disk, isMissingFile, isUnreadable, writeFile } from "../../../platform/base/index.ts";
 import { ContiguousBatches } from "./batches.ts";
-import { findLiveFiles, listContent } from "./live-files.ts";
+import { type FileReader, findLiveFiles, listContent } from "./live-files.ts";
+import { isUnfinishedAppend } from "./log-records.ts";
 
 interface RepairResult {
   /** The number of bytes that were truncated from LevelDB's logs. */
@@ -30,6 +31,20 @@ export async function repairDatabase(disk: Disk, path: string, { wasComplete = f
   if (end < fileBytes) await truncate(disk, `${path}/${name}`, end);
   await setCurrent(disk, path, name);
   return cutLogs(disk, path, files.logs);
+}
+
+/** Describes where a repair would cut off more than an unfinished append. Changes nothing. */
+export async function findGap(disk: FileReader, path: string): Promise<string | undefined> {
+  const files = await findLiveFiles(disk, path);
+  if (files === undefined) return undefined;
+  const { manifest, logs } = files;
+  const contiguous = new ContiguousBatches();
+  for (const name of [manifest.name, ...logs]) {
+    const bytes = await disk.readFile(`${path}/${name}`);
+    const end = name === manifest.name ? manifest.end : contiguous.read(bytes);
+    if (!isUnfinishedAppend(bytes, end)) return `damage or a power failure has left a gap in ${name} at offset ${end}`;
+  }
+  return undefined;
 }
 
 /**

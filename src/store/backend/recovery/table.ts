@@ -88,7 +88,7 @@ function decodeVersion(key: string, value: Buffer): LevelVersion {
   return { key: key.slice(0, end), sequence, value: key.charCodeAt(end) === 1 ? value : undefined };
 }
 
-function encodeKey({ key, sequence, value }: LevelVersion): Buffer {
+export function encodeKey({ key, sequence, value }: LevelVersion): Buffer {
   const bytes = Buffer.allocUnsafe(key.length + keySuffixBytes);
   bytes.write(key, "latin1");
   bytes[key.length] = value === undefined ? 0 : 1;

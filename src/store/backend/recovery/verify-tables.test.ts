@@ -7,12 +7,14 @@ import { after, test } from "node:test";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../../platform/base/testing/test-run.ts";
 import { hostDisk } from "../../../platform/host/index.ts";
+import { BackendError } from "../backend-error.ts";
 import { isDamage } from "../damage.ts";
-import { isTable } from "../database-files.ts";
+import { isContent, isTable } from "../database-files.ts";
 import { openLevelBackend } from "../open-level.ts";
+import { encodeRecord, findRecordDamage } from "./log-records.ts";
 import { decompress } from "./snappy.ts";
 import { findDamage } from "./table.ts";
-import { verifyTables } from "./verify-tables.ts";
+import { verifyOpenDatabase, verifyTables } from "./verify-tables.ts";
 
 const root = await mkdtemp(join(tmpdir(), "tables-"));
 after(() => rm(root, { recursive: true }));
@@ -88,4 +90,57 @@ test("every kind of Snappy element is decoded", () => {
     [((3 - 1) << 2) | 3, 1, 0, 0, 0],
   ];
   assert.equal(`${decompress(Buffer.from(elements.flat()))}`, `ababababa${long}abab01234444`);
+});
+
+test("any flipped bit in a log is damage, and no truncation is", () => {
+  const first = encodeRecord(Buffer.alloc(32_700, 1), 0);
+  const log = Buffer.concat([first, encodeRecord(Buffer.alloc(100, 2), first.length)]);
+  for (let at = first.length; at < log.length; at++) {
+    assert.equal(findRecordDamage(log.subarray(0, at)), undefined, `${at} bytes`);
+    for (let bit = 0; bit < 8; bit++) {
+      const damaged = Buffer.from(log);
+      damaged[at]! ^= 1 << bit;
+      assert.equal(findRecordDamage(damaged), first.length, `offset ${at}`);
+    }
+  }
+});
+
+test("damage in each file of an open database is found", async () => {
+  const { path } = await createDatabase("open", { keys: 10, valueBytes: 10 });
+  const backend = await openLevelBackend({ path, disk });
+  backend.put("lease", Buffer.from("k"), Buffer.from("v"));
+  await backend.commit();
+  for (const name of (await readdir(path)).filter(isContent)) {
+    const bytes = await readFile(join(path, name));
+    await writeFile(join(path, name), bytes.with(-2, bytes.at(-2)! ^ 1));
+    await assert.rejects(verifyOpenDatabase(disk, path), isDamage, name);
+    await writeFile(join(path, name), bytes);
+    await verifyOpenDatabase(disk, path);
+  }
+  await backend.close();
+});
+
+test("appends, new logs and merges during a verification are not damage", async () => {
+  const path = join(root, "busy");
+  const random = new SeededRandom(testSeed);
+  const backend = await openLevelBackend({ path, disk, writeBufferBytes: 64 << 10 });
+  let isWriting = true;
+  const write = async (): Promise<void> => {
+    for (let n = 0; n < 300; n++) {
+      backend.put("lease", Buffer.of(n % 20), random.bytes(random.below(50_000)));
+      await backend.commit();
+    }
+  };
+  const written = write().finally(() => {
+    isWriting = false;
+  });
+  while (isWriting) await verifyOpenDatabase(disk, path);
+  await written;
+  await backend.close();
+});
+
+test("an I/O error of LevelDB is damage in a read, but not in a write", () => {
+  const cause = new Error("IO error: 000005.ldb: Input/output error");
+  assert.equal(isDamage(new BackendError("read", "Cannot read", { cause })), true);
+  assert.equal(isDamage(new BackendError("write", "Cannot write", { cause })), false);
 });

@@ -1,30 +1,68 @@
-// Verifies the checksums in LevelDB's tables. LevelDB does not, and it aborts the process on some damaged blocks, so a
-// member would exit at every start instead of rebuilding its backend.
-import { isMissingFile, isUnreadable, type ReadOnlyDisk } from "../../../platform/base/index.ts";
+// Verifies the checksums in LevelDB's files. LevelDB does not verify its tables, and it aborts the process on some
+// damaged blocks, so a member would exit at every start instead of rebuilding its backend.
+import { freeBuffer, isMissingFile, isUnreadable, type ReadOnlyDisk } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
 import { isTable } from "../database-files.ts";
+import { findLiveFiles, listContent, parseCurrent, selectFiles } from "./live-files.ts";
+import { findRecordDamage } from "./log-records.ts";
 import { readManifest } from "./manifest.ts";
 import { findDamage } from "./table.ts";
 
+/** Verifies the tables of a closed database. @throws {BackendError} "corrupt" */
+export async function verifyTables(disk: ReadOnlyDisk, path: string): Promise<void> {
+  for (const { name } of (await findLiveFiles(disk, path))?.tables ?? []) {
+    if (!(await verifyFile(disk, { path, name }))) throw damaged(`${path}/${name} is missing`);
+  }
+}
+
 /**
- * Verifies the tables that the current manifest lists; others were being written or removed. It is left to LevelDB to
- * report a missing file or an invalid manifest.
+ * Verifies CURRENT, the manifest, the tables and the logs of an open database, which may append to files and replace
+ * them meanwhile.
  * @throws {BackendError} "corrupt"
  */
-export async function verifyTables(disk: ReadOnlyDisk, path: string): Promise<void> {
-  const names = (await disk.readDirectory(path)).map(({ name }) => name);
-  const tables = new Map(names.filter(isTable).map((name) => [Number.parseInt(name, 10), name]));
-  if (!names.includes("CURRENT")) return;
-  const current = (await disk.readFile(`${path}/CURRENT`)).toString("latin1").trimEnd();
-  if (!names.includes(current)) return;
-  const manifest = readManifest(await disk.readFile(`${path}/${current}`), (table) => tables.has(table));
-  for (const [number, name] of tables) {
-    if (!manifest?.tables.has(number)) continue;
-    const offset = await disk.readFile(`${path}/${name}`).then(findDamage, (error: NodeJS.ErrnoException) => {
-      if (!isUnreadable(error) && !isMissingFile(error)) throw error;
-      // A missing table is not damage, because an open database removes tables after merging them.
-      return error.code === "ENOENT" ? undefined : 0;
-    });
-    if (offset !== undefined) throw new BackendError("corrupt", `${path}/${name} is damaged at offset ${offset}`);
+export async function verifyOpenDatabase(disk: ReadOnlyDisk, path: string): Promise<void> {
+  for (const name of await listCurrentFiles(disk, path)) {
+    if (await verifyFile(disk, { path, name })) continue;
+    // A file is removed only after the manifest has dropped it.
+    if ((await listCurrentFiles(disk, path)).includes(name)) throw damaged(`${path}/${name} is missing`);
   }
+}
+
+async function listCurrentFiles(disk: ReadOnlyDisk, path: string): Promise<string[]> {
+  for (let missing: string | undefined; ; ) {
+    const name = parseCurrent(await readIfExists(disk, `${path}/CURRENT`));
+    if (name === undefined) throw damaged(`${path}/CURRENT is damaged or missing`);
+    if (name === missing) throw damaged(`${path}/${name} is missing`);
+    const bytes = await readIfExists(disk, `${path}/${name}`);
+    if (bytes === undefined) {
+      // The database gets a new manifest when it is reopened after a full disk.
+      missing = name;
+      continue;
+    }
+    const manifest = readManifest(bytes, () => true);
+    if (manifest === undefined || findRecordDamage(bytes) !== undefined) throw damaged(`${path}/${name} is damaged`);
+    const { tables, logs } = selectFiles(manifest, await listContent(disk, path));
+    return [...logs, ...tables.map((table) => table.name)];
+  }
+}
+
+/** Verifies a table or a log, and returns whether it exists. */
+async function verifyFile(disk: ReadOnlyDisk, { path, name }: { path: string; name: string }): Promise<boolean> {
+  const bytes = await readIfExists(disk, `${path}/${name}`);
+  if (bytes === undefined) return false;
+  const offset = isTable(name) ? findDamage(bytes) : findRecordDamage(bytes);
+  freeBuffer(bytes);
+  if (offset !== undefined) throw damaged(`${path}/${name} is damaged at offset ${offset}`);
+  return true;
+}
+
+function readIfExists(disk: ReadOnlyDisk, path: string): Promise<Buffer | undefined> {
+  return disk.readFile(path).catch((cause: Error) => {
+    if (isMissingFile(cause)) return undefined;
+    throw isUnreadable(cause) ? damaged(`${path} is damaged: ${cause.message}`, { cause }) : cause;
+  });
+}
+
+function damaged(message: string, options?: ErrorOptions): BackendError {
+  return new BackendError("corrupt", message, options);
 }

@@ -9,8 +9,9 @@
 import { assert, type DiskFile } from "../../../platform/base/index.ts";
 import type { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import type { LevelOperation } from "../level-port.ts";
+import { encodeRecord } from "../recovery/log-records.ts";
 import { readTable } from "../recovery/table.ts";
-import { logRecords, readLog } from "./level-log.ts";
+import { readLog } from "./level-log.ts";
 import {
   currentName,
   logName,
@@ -153,7 +154,7 @@ export class LevelFiles {
       const sequence = this.#lastSequence + 1;
       this.#lastSequence += operations.length;
       const log = this.#log!;
-      const bytes = logRecords(encodeBatch({ sequence, operations }), log.bytes);
+      const bytes = encodeRecord(encodeBatch({ sequence, operations }), log.bytes);
       try {
         const failure = this.#options.takeFailure?.();
         if (failure !== undefined) throw failure;
@@ -431,7 +432,7 @@ export class LevelFiles {
 }
 
 async function append(log: Appended, edit: VersionEdit): Promise<void> {
-  const bytes = logRecords(encodeVersionEdit(edit), log.bytes);
+  const bytes = encodeRecord(encodeVersionEdit(edit), log.bytes);
   await log.file.write(bytes, log.bytes);
   log.bytes += bytes.length;
 }

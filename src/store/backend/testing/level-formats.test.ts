@@ -8,8 +8,9 @@ import { Level } from "level";
 import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import type { LevelOperation } from "../level-port.ts";
+import { encodeRecord } from "../recovery/log-records.ts";
 import { LevelFiles } from "./level-files.ts";
-import { logRecords, readLog } from "./level-log.ts";
+import { readLog } from "./level-log.ts";
 import { parseName } from "./level-names.ts";
 import { decodeVersionEdit } from "./level-records.ts";
 
@@ -149,6 +150,6 @@ test("a payload is read back wherever in a block it begins", () => {
   const random = new SeededRandom(5);
   let log = Buffer.alloc(0);
   const payloads = Array.from({ length: 300 }, () => random.bytes(random.below(1_200)));
-  for (const payload of payloads) log = Buffer.concat([log, logRecords(payload, log.length)]);
+  for (const payload of payloads) log = Buffer.concat([log, encodeRecord(payload, log.length)]);
   assert.deepEqual(readLog(log), { payloads, isDamaged: false });
 });

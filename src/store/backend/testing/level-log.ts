@@ -14,31 +14,6 @@ const blockBytes = 32_768;
 const headBytes = 7;
 const types = { whole: 1, first: 2, middle: 3, last: 4 };
 
-/** The bytes that LevelDB appends to a file of `fileBytes` bytes to add this payload. */
-export function logRecords(payload: Buffer, fileBytes: number): Buffer {
-  const parts: Buffer[] = [];
-  let left = blockBytes - (fileBytes % blockBytes);
-  // The first part is empty if the block has room only for its header.
-  for (let at = 0, isFirst = true, isLast = false; !isLast; isFirst = false) {
-    if (left < headBytes) {
-      parts.push(Buffer.alloc(left));
-      left = blockBytes;
-    }
-    const end = Math.min(payload.length, at + left - headBytes);
-    isLast = end === payload.length;
-    const type = isFirst ? (isLast ? types.whole : types.first) : isLast ? types.last : types.middle;
-    const part = Buffer.allocUnsafe(headBytes + end - at);
-    part.writeUInt16LE(end - at, 4);
-    part[6] = type;
-    payload.copy(part, headBytes, at, end);
-    part.writeUInt32LE(masked(crc32c(0, part, 6)), 0);
-    parts.push(part);
-    left -= part.length;
-    at = end;
-  }
-  return Buffer.concat(parts);
-}
-
 interface LogContent {
   readonly payloads: readonly Buffer[];
   /** Something was skipped that LevelDB reports; half a record at the end of a file it skips silently. */

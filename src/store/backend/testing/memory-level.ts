@@ -4,8 +4,9 @@
 import type { Disk } from "../../../platform/base/index.ts";
 import { removeDatabaseFiles } from "../database-files.ts";
 import type { LevelEngine, LevelOperation, LevelPort } from "../level-port.ts";
+import { encodeRecord } from "../recovery/log-records.ts";
 import { comparator } from "./level-files.ts";
-import { logRecords, readLog } from "./level-log.ts";
+import { readLog } from "./level-log.ts";
 import { currentName, manifestName, tableName, tempName } from "./level-names.ts";
 import { LevelReads } from "./level-reads.ts";
 import { decodeVersionEdit, encodeVersionEdit } from "./level-records.ts";
@@ -165,7 +166,7 @@ async function writeManifest(disk: Disk, path: string, tables: readonly Table[])
   const manifest = `${path}/${manifestName(1)}`;
   const unfinished = `${path}/${tempName(1)}`;
   for (const left of [manifest, unfinished]) if (await disk.exists(left)) await disk.remove(left);
-  await writeFile(disk, manifest, logRecords(edit, 0));
+  await writeFile(disk, manifest, encodeRecord(edit, 0));
   await writeFile(disk, unfinished, Buffer.from(`${manifestName(1)}\n`));
   await disk.syncDirectory(path);
   await disk.rename(unfinished, `${path}/${currentName}`);

@@ -1,7 +1,8 @@
 import { isDiskFull } from "../../../platform/base/index.ts";
 import { removeDatabaseFiles } from "../database-files.ts";
 import type { LevelEngine, LevelOperation, LevelPort, StoredBounds } from "../level-port.ts";
-import { verifyTables } from "../recovery/verify-tables.ts";
+import { flushLogs } from "../recovery/flush-logs.ts";
+import { verifyOpenDatabase, verifyTables } from "../recovery/verify-tables.ts";
 import { LevelFiles, type SimulatedLevelOptions } from "./level-files.ts";
 import { currentName, parseName } from "./level-names.ts";
 import { LevelReads } from "./level-reads.ts";
@@ -16,10 +17,14 @@ const openingBytes = 1 << 20;
 export function simulatedEngine(options: SimulatedLevelOptions): LevelEngine {
   return {
     async open(path, { create }) {
+      if (await options.disk.exists(path)) {
+        await verifyTables(options.disk, path);
+        await flushLogs(options.disk, path);
+      }
       const files = await LevelFiles.open(options, path, { create });
       return new SimulatedLevel(files, { options, path, reads: await LevelReads.open(files.pairs) });
     },
-    verify: verifyTables,
+    verify: verifyOpenDatabase,
     remove: (path) => removeDatabaseFiles(options.disk, path),
   };
 }
@@ -87,6 +92,7 @@ class SimulatedLevel implements LevelPort {
     if ((await options.disk.freeBytes()) < neededBytes) return false;
     await this.#files.close();
     try {
+      await flushLogs(options.disk, path);
       this.#files = await LevelFiles.open(options, path, { create: false });
     } catch (error) {
       if (isDiskFull(error)) return false;
