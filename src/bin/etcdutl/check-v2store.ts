@@ -36,20 +36,28 @@ async function readV2Content(
     const to = { wal: join(directory, "wal"), snap: join(directory, "snap") };
     // Suppress warnings: they concern the v2 content that this command reports itself.
     const logger = { ...tools.logger, warn: () => undefined };
-    const content = findV2Content(await copyLog({ wal, snap }, to, { ...tools, logger }));
+    const log = await copyLog({ wal, snap }, to, { ...tools, logger });
+    const content = findV2Content(log);
     if (!(await exists(store))) return content;
     const copy = join(directory, "store");
     await copyDatabases(store, copy);
-    return { ...content, isInTree: content.isInTree || (await backendHasV2Keys(copy, tools)) };
+    return { ...content, isInTree: content.isInTree || (await backendHasV2Keys({ path: copy, log }, tools)) };
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
 /** The appliance stores the v2 store in the backend, next to the key space. */
-async function backendHasV2Keys(path: string, { disk }: ReturnType<typeof memberTools>): Promise<boolean> {
+async function backendHasV2Keys(
+  { path, log }: { readonly path: string; readonly log: CopiedLog },
+  { disk }: ReturnType<typeof memberTools>,
+): Promise<boolean> {
   const backend = await openLevelBackend({ path, disk });
   try {
+    const { index } = backend.consistentIndex;
+    if (index < (log.snapshot?.metadata.index ?? 0)) {
+      throw new Error(`the backend ends at index ${index}, before the WAL; start the member once, so that it recovers`);
+    }
     return await hasV2Keys(backend);
   } finally {
     await backend.close();

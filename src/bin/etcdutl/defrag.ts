@@ -1,12 +1,12 @@
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { actAs, memberPaths } from "../../platform/host/index.ts";
-import { openLevelBackend } from "../../store/backend/index.ts";
 import {
   type DataDirWait,
   exists,
   findDataOwner,
   type MemberTools,
   memberTools,
+  openBackendInPlace,
   waitForDataDir,
 } from "../../store/datadir/index.ts";
 
@@ -32,7 +32,7 @@ async function defragment(dataDir: string, tools: MemberTools, wait: DataDirWait
   if (!(await exists(path))) throw new Error(`no member of this etcd found: ${path} does not exist`);
   const lock = await waitForDataDir(dataDir, tools, wait);
   try {
-    const backend = await openLevelBackend({ path, disk: tools.disk });
+    const backend = await openBackendInPlace(dataDir, tools);
     try {
       await backend.defragment();
     } finally {

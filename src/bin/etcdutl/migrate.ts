@@ -1,7 +1,7 @@
 import { badArguments, CliError, type CliInvocation, exitCodes, goQuoteText } from "../../platform/cli/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
-import { type Backend, openLevelBackend } from "../../store/backend/index.ts";
-import { acquireDataDir, exists, type MemberTools } from "../../store/datadir/index.ts";
+import type { Backend } from "../../store/backend/index.ts";
+import { acquireDataDir, exists, type MemberTools, openBackendInPlace } from "../../store/datadir/index.ts";
 import { compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { createRevisionImporter, openStore } from "../../store/mvcc/index.ts";
 import { listV2Keys, loadV2Store, unixNs, type V2Key } from "../../store/v2store/index.ts";
@@ -58,7 +58,7 @@ export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, too
   }
   const lock = await acquireDataDir(dataDir, tools);
   try {
-    const backend = await openLevelBackend({ path: store, disk: tools.disk });
+    const backend = await openBackendInPlace(dataDir, tools);
     try {
       await rejectKeys(backend, dataDir, tools);
       const v2 = await loadV2Store({ backend, nowNs: () => unixNs(tools.clock) });

@@ -37,6 +37,7 @@ export {
   restorePoint,
 } from "./point-restore.ts";
 export { firstMembers, parseFirstMembers, restoreAsOwner } from "./restore-member.ts";
+export { openBackendInPlace } from "./stopped-backend.ts";
 export { checkHash, hashOfFile, type StoreStatus, statusOf } from "./store-file.ts";
 export { isV2Backup } from "./v2-backup.ts";
 export { isWrittenSinceRestore } from "./written-since-restore.ts";

@@ -9,6 +9,7 @@ import { acquireDataDir, findDataOwner, type MemberTools, memberTools } from "./
 import { writeStoreFile } from "./export-member.ts";
 import { copyDatabases, exists } from "./new-directory.ts";
 import { firstMembers, leftOutOfRestore, restoreMember } from "./restore-member.ts";
+import { checkBackendIsWhole } from "./stopped-backend.ts";
 import {
   checkHash,
   checkSameStore,
@@ -147,6 +148,8 @@ async function writeCopy(store: string, file: string, copy: string): Promise<voi
   const lock = basename(member) === "member" ? await acquireDataDir(dirname(member), tools) : undefined;
   try {
     await copyDatabases(store, copy);
+    const snap = lock === undefined ? undefined : memberPaths(dirname(member)).snap;
+    await checkBackendIsWhole({ store, snap, copy }, tools);
   } finally {
     lock?.release();
   }
