@@ -141,6 +141,7 @@ export const checkConfigMeanings = {
   "listen-privileged-port": "`account` needs a capability to bind `url`",
   "listen-unencrypted": "`url` is plain HTTP on a network address",
   "log-output-unusable": "The log `path` cannot be opened (`reason`)",
+  "peers-file-unwritable": "`path`, which guards against a split cluster, cannot be written (`reason`)",
   "renewal-inaccessible": "Certificates cannot be renewed until `paths` belong to `owner` (`reason`)",
   "renewal-read-only": "The unit forbids writing renewed certificates to `path`",
   "sandbox-read-only": "`path` is outside the unit's `writable` directories",

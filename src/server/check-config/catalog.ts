@@ -208,6 +208,11 @@ export const checkConfigCatalog = {
     text: `${p.path} has mode ${p.mode}: other users can access it`,
     remedy: `chmod 700 ${p.path}`,
   }),
+  "peers-file-unwritable": (p: { path: string; reason: string }) => ({
+    severity: "warning",
+    text: `cannot write ${p.path}, which keeps a member that has lost its data from starting a second cluster: ${p.reason}`,
+    remedy: "make the parent of the data directory writable, or use a subdirectory as --data-dir",
+  }),
   "data-dir-foreign-files": (p: { path: string; names: readonly string[] }) => ({
     severity: "warning",
     text: `${p.path} has files that are not etcd's: ${p.names.join(", ")}`,

@@ -14,6 +14,7 @@ import {
   listPinned,
   memberPaths,
   pathExists,
+  peersFilePath,
   type Right,
 } from "../../platform/host/index.ts";
 import { storeDir } from "../service/index.ts";
@@ -61,8 +62,16 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
     findings.push(finding("data-dir-restore-unfinished", about, { message: report.notice }));
   }
   const isProxy = report.holds === "proxy" || (report.holds === "empty" && wantsProxy);
+  // Whoever can create the data directory can also create a file beside it.
+  if (!isProxy && report.existed) findings.push(...(await examinePeersFile(dataDir, account)));
   if (!isProxy) findings.push(await examineSpace(settings));
   return { holds: report.holds, isRunning, isProxy, findings };
+}
+
+async function examinePeersFile(dataDir: string, account: Account): Promise<Finding[]> {
+  const path = resolve(peersFilePath(dataDir));
+  const reason = await findWriteError(account, dirname(path), ["write", "enter"]);
+  return reason === undefined ? [] : [finding("peers-file-unwritable", about, { path, reason })];
 }
 
 async function isRestored({ dataDir, walDir }: Settings): Promise<boolean> {

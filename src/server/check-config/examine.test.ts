@@ -237,3 +237,17 @@ test("a directory that the unit does not let the service write to is a problem",
   ]);
   assert.deepEqual(describe(examineWritable({ dataDir: "/x", walDir: "", logOutputs: [] }, new Map())), []);
 });
+
+test("a data directory in a parent that is not writable causes a warning about the peers file", async (t) => {
+  const parent = await directory(t);
+  const { settings } = await resolve(`--data-dir=${await mkdtemp(join(parent, "data"))}`);
+  const account = { name: "user etcd", uid: process.getuid!() + 1, gids: [] };
+  for (const mode of [0o755, 0o777]) {
+    await chmod(parent, mode);
+    const { findings } = await examineDataDir(settings, account);
+    assert.equal(
+      findings.some(({ code }) => code === "peers-file-unwritable"),
+      mode === 0o755,
+    );
+  }
+});

@@ -40,3 +40,17 @@ test("a peers file of an earlier release says nothing about the token", async (t
     isTokenChanged: undefined,
   });
 });
+
+test("a peers file that cannot be written causes one warning for each cause", async (t) => {
+  const parent = join(await temporaryDirectory(t), "missing");
+  const member = { id: 1n, members: { list: async () => [{ id: 2n, peerUrls: knownPeerUrls }] } } as unknown as Member;
+  const logger = { debug() {}, info() {}, warn: t.mock.fn(), error() {} };
+  const settings = { dataDir: join(parent, "data"), initialClusterToken: "x" };
+  const save = maintainPeersFile(settings, { member, clock: new ManualClock(), logger });
+  for (const warnings of [1, 2]) {
+    await save();
+    await save();
+    assert.equal(logger.warn.mock.callCount(), warnings);
+    await writeFile(parent, "");
+  }
+});

@@ -41,10 +41,22 @@ export function maintainPeersFile(
     else await replaceFile(path, text, { mode: 0o600 });
     kept = text;
   };
+  const reportedCauses = new Set<number>();
   const writes = new SharedRuns<string, void>();
   const save = (): Promise<void> =>
     writes.run(path, keep).catch((error: unknown) => {
-      logger.debug("cannot save the peer URLs of the other members", { path, error: String(error) });
+      // Only the system's errors concern the file. A stopping member cannot list the others.
+      const { errno } = error as NodeJS.ErrnoException;
+      if (errno === undefined || reportedCauses.has(errno)) return;
+      reportedCauses.add(errno);
+      logger.warn(
+        "cannot save the peer URLs of the other members; if this member loses its data, it may start a second cluster",
+        {
+          path,
+          error: String(error),
+          remedy: "make the parent of the data directory writable, or use a subdirectory as --data-dir",
+        },
+      );
     });
   const again = (): void => {
     void save();
