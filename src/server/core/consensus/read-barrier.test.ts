@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { ReadBarrier, waitersMax } from "./read-barrier.ts";
 
@@ -22,6 +23,10 @@ function setUp({ leadsAlone = false, committed = 10, applied = 10 } = {}) {
   };
 }
 
+async function assertPending(read: Promise<unknown> | undefined): Promise<void> {
+  assert.equal(await Promise.race([read, setImmediate("pending")]), "pending");
+}
+
 test("a sole voter that has applied everything committed reads at once", () => {
   const { barrier, asked } = setUp({ leadsAlone: true });
   assert.equal(barrier.wait(), undefined);
@@ -32,7 +37,7 @@ test("a sole voter waits for entries that are committed but not applied", async 
   const { barrier } = setUp({ leadsAlone: true, committed: 12 });
   const read = barrier.wait();
   barrier.applied(11);
-  assert.notEqual(read, undefined);
+  await assertPending(read);
   barrier.applied(12);
   await read;
 });
@@ -54,6 +59,7 @@ test("a confirmed read waits until its index is applied", async () => {
   const read = barrier.wait();
   barrier.confirmed(15, asked[0]!);
   barrier.applied(14);
+  await assertPending(read);
   barrier.applied(15);
   await read;
 });
