@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
 import type { ClusterMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
+import { actAs, isRoot, type MovedPeers, movedPeersMarker } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
@@ -158,14 +158,13 @@ export function offlineMoveSteps(options: LocalOptions, file: JoinFile, advice: 
 }
 
 async function writeMoved(dataDir: string, moved: MovedPeers): Promise<void> {
-  const path = movedPeersPath(dataDir);
   const { gid, uid } = await stat(join(dataDir, "member")).catch((error: Error) => {
     throw new AdminError(`there is no member: ${error.message}`);
   });
   const { findDataOwner } = await import("../../store/datadir/index.ts");
   await actAs(await findDataOwner(dataDir), () => {
     const owner = isRoot() ? { gid, uid } : undefined;
-    return replaceFile(path, JSON.stringify(moved), { mode: 0o600, owner });
+    return movedPeersMarker(dataDir, { owner }).write(moved);
   });
   recordChange("the member is told where the others are");
 }

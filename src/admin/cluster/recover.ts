@@ -2,7 +2,14 @@
 
 import { readFile, rm } from "node:fs/promises";
 import type { Settings } from "../../platform/config/index.ts";
-import { actAs, type RecoveryMarker, recoveryMarkerPath, replaceFile } from "../../platform/host/index.ts";
+import {
+  actAs,
+  hostMarker,
+  type RecoveryMarker,
+  recoveryFormat,
+  recoveryMarkerPath,
+  replaceFile,
+} from "../../platform/host/index.ts";
 import { loadMachineId } from "../certs/machine-id.ts";
 import type { ConnectOptions } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -164,6 +171,7 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
   const restarter = await createRestarter(options);
   const { dataDir } = options.settings;
   const path = recoveryMarkerPath(dataDir);
+  const request = hostMarker(path, { format: recoveryFormat });
   const { findDataOwner } = await import("../../store/datadir/index.ts");
   const owner = await findDataOwner(dataDir);
   return {
@@ -174,7 +182,7 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
       await stopForcing(options);
       const marker = await createMarker(context);
       if (marker !== "alone") {
-        await actAs(owner, () => replaceFile(path, JSON.stringify(marker), { mode: 0o600 }));
+        await actAs(owner, () => request.write(marker));
         recordChange(`${path} is written`);
         await restarter.restart(own, reporter);
       }
@@ -190,7 +198,7 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
       return `it is the leader, at revision ${member!.status!.header!.revision}`;
     },
     async undo() {
-      await actAs(owner, () => rm(path, { force: true }));
+      await actAs(owner, () => request.remove());
       return `the next start of ${own.name} does not force a new cluster`;
     },
   };

@@ -7,6 +7,7 @@
 // Root does all of this as the owner of the directories, if there is one: see platform/host/privileges.ts.
 import { mkdir, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { jsonMarker, type MarkerFile } from "../../platform/base/index.ts";
 import {
   actAs,
   asOwnerOf,
@@ -16,6 +17,7 @@ import {
   findOwner,
   findStoreDisk,
   handOver,
+  hostMarker,
   isReplacementUnfinished,
   isRoot,
   MemberLayout,
@@ -23,10 +25,8 @@ import {
   type MemberPaths,
   makeDurableDirectory,
   memberPaths,
-  openTrusted,
   pathExists,
   removeAsOwner,
-  replaceFile,
   replaceMember,
   resolveAccount,
   restoreNotePath,
@@ -111,14 +111,10 @@ export class MemberData {
   /** Undefined if the current data does not come from a restore. */
   async note(): Promise<RestoreNote | undefined> {
     if (await isReplacementUnfinished(this.dataDir).catch(() => false)) return undefined;
-    const file = await openTrusted(restoreNotePath(this.dataDir)).catch(() => undefined);
-    if (file === undefined) return undefined;
-    const text = await file.readFile("utf8").finally(() => file.close());
-    try {
-      return JSON.parse(text) as RestoreNote;
-    } catch {
-      return undefined;
-    }
+    const note = await noteMarker(this.dataDir)
+      .read()
+      .catch(() => undefined);
+    return note === "damaged" ? undefined : note;
   }
 
   /** Whether anything was written to the current data after their restore. */
@@ -195,7 +191,10 @@ export interface Replacement {
 const quiet = { isTerminal: false, columns: 80, write: () => undefined };
 
 function writeNote(dataDir: string, note: RestoreNote): Promise<void> {
-  const path = restoreNotePath(dataDir);
-  const text = `${JSON.stringify(note)}\n`;
-  return asOwnerOf(dirname(path), () => replaceFile(path, text, { mode: 0o600 }));
+  const marker = noteMarker(dataDir);
+  return asOwnerOf(dirname(marker.path), () => marker.write(note));
+}
+
+function noteMarker(dataDir: string): MarkerFile<RestoreNote> {
+  return hostMarker(restoreNotePath(dataDir), { format: jsonMarker<RestoreNote>(() => true), checksLinks: true });
 }

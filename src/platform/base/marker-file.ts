@@ -34,8 +34,15 @@ export function jsonMarker<Content extends object>(isValid: (found: Content) => 
   };
 }
 
+export const textMarker: MarkerFormat<string> = { parse: (text) => text, format: (text) => text };
+
 /** A file that only exists or not. */
 export const emptyMarker: MarkerFormat<true> = { parse: () => true, format: () => "" };
+
+interface MarkerDisk extends Disk {
+  /** Takes the place of `writeFile`, for example to set the owner. It must be atomic and durable too. */
+  replace?(path: string, bytes: Buffer): Promise<void>;
+}
 
 /**
  * A small file whose changes are atomic, and durable once they resolve. After an error or a crash it has either its old
@@ -43,10 +50,10 @@ export const emptyMarker: MarkerFormat<true> = { parse: () => true, format: () =
  */
 export class MarkerFile<Content> {
   readonly path: string;
-  readonly #disk: Disk;
+  readonly #disk: MarkerDisk;
   readonly #format: MarkerFormat<Content>;
 
-  constructor(disk: Disk, path: string, format: MarkerFormat<Content>) {
+  constructor(disk: MarkerDisk, path: string, format: MarkerFormat<Content>) {
     this.path = path;
     this.#disk = disk;
     this.#format = format;
@@ -78,7 +85,8 @@ export class MarkerFile<Content> {
   }
 
   write(content: Content): Promise<void> {
-    return writeFile(this.#disk, this.path, Buffer.from(this.#format.format(content)));
+    const bytes = Buffer.from(this.#format.format(content));
+    return this.#disk.replace?.(this.path, bytes) ?? writeFile(this.#disk, this.path, bytes);
   }
 
   /** Replaces another marker of the same directory. */

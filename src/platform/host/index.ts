@@ -7,6 +7,7 @@ export { type ConnectionLimiter, type ConnectionLimiterDeps, limitConnections } 
 export { hostDisk } from "./disk.ts";
 export { limitGarbage } from "./garbage-limiter.ts";
 export { useHardwareCrc } from "./hardware-crc.ts";
+export { hostMarker } from "./host-marker.ts";
 export * from "./imported-member.ts";
 export { priorities } from "./journal-entry.ts";
 export * from "./keep-alive.ts";

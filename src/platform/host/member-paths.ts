@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { markerNames } from "../base/index.ts";
 
 export interface MemberPaths {
   readonly wal: string;
@@ -11,7 +12,7 @@ export interface MemberPaths {
 
 /** A JSON file in a restored data directory that records the source of the restore. */
 export function restoreNotePath(dataDir: string): string {
-  return join(dataDir, "member", "RESTORED");
+  return join(dataDir, "member", markerNames.restored);
 }
 
 /** @param walDir `--wal-dir`; empty if the WAL is in the data directory */

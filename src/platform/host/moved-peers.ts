@@ -1,7 +1,8 @@
 // `member/MOVED`: new peer URLs of members whose machines were moved while all of them were down. `etcdctl cluster move
 // --offline` writes it, and the member uses it until the cluster has recorded the new URLs.
-import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { jsonMarker, type MarkerFile, markerNames } from "../base/index.ts";
+import { type HostMarkerOptions, hostMarker } from "./host-marker.ts";
 
 /** One member's recorded peer URLs and their replacements. */
 export interface MovedPeer {
@@ -14,8 +15,15 @@ export interface MovedPeer {
 /** The keys are member IDs in hexadecimal. */
 export type MovedPeers = Readonly<Record<string, MovedPeer>>;
 
-export function movedPeersPath(dataDir: string): string {
-  return join(dataDir, "member", "MOVED");
+const format = jsonMarker<MovedPeers>((moved) =>
+  Object.entries(moved).every(
+    ([id, { from, to, via = [] }]) =>
+      /^[0-9a-f]{1,16}$/.test(id) && [...from, ...to, ...via].every((url) => URL.canParse(url)),
+  ),
+);
+
+export function movedPeersMarker(dataDir: string, options: HostMarkerOptions = {}): MarkerFile<MovedPeers> {
+  return hostMarker(join(dataDir, "member", markerNames.moved), { ...options, format });
 }
 
 /**
@@ -23,19 +31,8 @@ export function movedPeersPath(dataDir: string): string {
  * @throws {Error} for a damaged file, or the system's error
  */
 export async function readMovedPeers(dataDir: string): Promise<MovedPeers | undefined> {
-  const path = movedPeersPath(dataDir);
-  const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
-    if (error.code === "ENOENT") return undefined;
-    throw error;
-  });
-  if (text === undefined) return undefined;
-  try {
-    return JSON.parse(text) as MovedPeers;
-  } catch (error) {
-    throw new Error(`${path} is damaged: run "etcdctl cluster move --offline" again`, { cause: error });
-  }
-}
-
-export async function forgetMovedPeers(dataDir: string): Promise<void> {
-  await rm(movedPeersPath(dataDir), { force: true });
+  const marker = movedPeersMarker(dataDir);
+  const moved = await marker.read();
+  if (moved !== "damaged") return moved;
+  throw new Error(`${marker.path} is damaged: run "etcdctl cluster move --offline" again`);
 }

@@ -18,7 +18,7 @@ async function setUp(t: TestContext, text?: string) {
   await writeFile(recoveryMarkerPath(dataDir), text ?? JSON.stringify({ ...end, expiresAtMs: clock.wallMs() + 1_000 }));
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const start = () => new RequestedRecovery(dataDir, { clock, logger, disk: hostDisk() });
-  return { clock, start, files: () => readdir(join(dataDir, "member")) };
+  return { dataDir, clock, start, files: () => readdir(join(dataDir, "member")) };
 }
 
 test("a marker forces one start", async (t) => {
@@ -44,4 +44,13 @@ test("a marker is deleted if the log has grown, if it has expired, or if it is d
   for (const { clock } of [expired, crashed]) await clock.advance(1_001);
   for (const { start } of [expired, crashed, damaged]) assert.equal(await start().claim(end), false);
   for (const { files } of [grown, expired, crashed, damaged]) assert.deepEqual(await files(), []);
+});
+
+test("a damaged claim neither forces a new cluster nor is deleted", async (t) => {
+  const { start, dataDir } = await setUp(t);
+  assert.equal(await start().isClaimed(), false);
+  await start().claim(end);
+  await writeFile(join(dataDir, "member/RECOVERING"), "{");
+  await assert.rejects(start().claim(end), /RECOVERING is damaged; .* --force-new-cluster/);
+  assert.equal(await start().isClaimed(), true);
 });

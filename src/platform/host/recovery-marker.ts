@@ -25,7 +25,7 @@ export function recoveryMarkerPath(dataDir: string): string {
   return join(dataDir, "member", markerNames.recover);
 }
 
-const recoveryFormat = jsonMarker<RecoveryMarker>(({ lastTerm, lastIndex, expiresAtMs }) =>
+export const recoveryFormat = jsonMarker<RecoveryMarker>(({ lastTerm, lastIndex, expiresAtMs }) =>
   [lastTerm, lastIndex, expiresAtMs].every(Number.isFinite),
 );
 
@@ -54,12 +54,21 @@ export class RequestedRecovery {
     return this.#claimed.exists();
   }
 
-  /** Whether this start has to force a new cluster. Deletes a marker that no longer applies. */
+  /**
+   * Whether this start has to force a new cluster. Deletes a marker that no longer applies.
+   * @throws {Error} if RECOVERING is damaged
+   */
   async claim(log: LastEntry): Promise<boolean> {
     const { clock, logger, disk } = this.#deps;
     const isAtEnd = (marker: StoredMarker): boolean =>
       marker !== "damaged" && marker.lastTerm === log.lastTerm && marker.lastIndex === log.lastIndex;
     const claimed = await this.#claimed.read();
+    if (claimed === "damaged") {
+      // Either guess could split the cluster: the WAL may be half changed, or the request may have expired.
+      throw new Error(
+        `Cannot finish an interrupted recovery: ${this.#claimed.path} is damaged; if the other members are still lost, delete it and start once with --force-new-cluster, or else replace this member`,
+      );
+    }
     // If the log has changed since the marker was claimed, an interrupted recovery changed it and must be completed.
     if (claimed !== undefined && !isAtEnd(claimed)) return true;
     const requested = await this.#requested.read();

@@ -1,12 +1,13 @@
 // Replaces all data of a member, on all of its disks, as one step. The new data is first made durable beside the old.
 // Then `<data-dir>/REPLACING` records the decision, and whoever finds that file completes the renames. The caller holds
 // the lock of the data directory.
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { jsonMarker, type MarkerFile, markerNames } from "../base/index.ts";
+import { hostMarker } from "./host-marker.ts";
 import { MemberLayout, type MemberLocation, type MemberPart, separateWalDir } from "./member-layout.ts";
 import { pathExists, syncDirectory } from "./names.ts";
 import { removeRemains } from "./remains.ts";
-import { replaceFile } from "./staged-file.ts";
 
 const incoming = "etcd-incoming";
 const labelPattern = /^[\w-]+$/;
@@ -85,7 +86,7 @@ export async function replaceMember(location: MemberLocation, options: ReplaceOp
 }
 
 export function isReplacementUnfinished(dataDir: string): Promise<boolean> {
-  return pathExists(journalPath(dataDir));
+  return journalMarker(dataDir).exists();
 }
 
 /**
@@ -110,8 +111,7 @@ export async function resumeReplacement(location: MemberLocation): Promise<boole
     await writeJournal(location, journal);
   }
   await cleanUp(layout);
-  await rm(journalPath(location.dataDir));
-  await syncDirectory(location.dataDir);
+  await journalMarker(location.dataDir).remove();
   return true;
 }
 
@@ -120,33 +120,29 @@ async function cleanUp(layout: MemberLayout): Promise<void> {
   await layout.prune();
 }
 
-function journalPath(dataDir: string): string {
-  return join(dataDir, "REPLACING");
+function journalMarker(dataDir: string): MarkerFile<Journal> {
+  return hostMarker(join(dataDir, markerNames.replacing), { format: jsonMarker(isValidJournal) });
 }
 
 function writeJournal({ dataDir }: MemberLocation, journal: Journal): Promise<void> {
-  return replaceFile(journalPath(dataDir), `${JSON.stringify(journal)}\n`, { mode: 0o600 });
+  return journalMarker(dataDir).write(journal);
 }
 
 async function readJournal(location: MemberLocation): Promise<Journal> {
-  const path = journalPath(location.dataDir);
-  const journal = parseJournal(await readFile(path, "utf8"));
-  if (journal === undefined) throw cannotFinish(location, `${path} is damaged`);
+  const marker = journalMarker(location.dataDir);
+  const journal = (await marker.read()) ?? "damaged";
+  if (journal === "damaged") throw cannotFinish(location, `${marker.path} is damaged`);
   const { walDir } = journal;
   if (walDir === separateWalDir(location)) return journal;
   const remedy = walDir === "" ? "start without --wal-dir" : `start with --wal-dir ${walDir}`;
   throw cannotFinish(location, `its WAL is in ${walDir || "the data directory"}; ${remedy}`);
 }
 
-function parseJournal(text: string): Journal | undefined {
-  try {
-    const journal = JSON.parse(text) as Journal;
-    const { parts, walDir, use, keep } = journal;
-    const hasLabels = [keep, use].every((label) => label === undefined || labelPattern.test(label));
-    return hasLabels && parts.includes("wal-dir") === (walDir !== "") ? journal : undefined;
-  } catch {
-    return undefined;
-  }
+function isValidJournal({ parts, walDir, use, keep, ...unknown }: Journal): boolean {
+  // A damaged name of a label would otherwise make its step count as done.
+  if (Object.keys(unknown).length > 0) return false;
+  const hasLabels = [keep, use].every((label) => label === undefined || labelPattern.test(label));
+  return hasLabels && parts.includes("wal-dir") === (walDir !== "");
 }
 
 function cannotFinish({ dataDir }: MemberLocation, reason: string): Error {

@@ -1,7 +1,12 @@
-import { readFile } from "node:fs/promises";
-import type { Clock } from "../../platform/base/index.ts";
+import { type Clock, jsonMarker } from "../../platform/base/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
-import { internalErrorReporter, type Log, type Metrics, restoreNotePath } from "../../platform/host/index.ts";
+import {
+  hostMarker,
+  internalErrorReporter,
+  type Log,
+  type Metrics,
+  restoreNotePath,
+} from "../../platform/host/index.ts";
 import type { MemberCerts } from "../certs/index.ts";
 import type { MemberDeps } from "../core/index.ts";
 import { createTransport, type ProbeListener } from "../peer/index.ts";
@@ -30,7 +35,11 @@ export function connectPeers(
   const logger = log.logger("peer");
   return (own, handler) => {
     const identity = { ...own, peerUrls: () => peerUrls, serverVersion: etcdVersion };
-    const restoredFrom = () => readFile(restoreNotePath(settings.dataDir), "utf8").catch(() => undefined);
+    const restoredFrom = async (): Promise<string | undefined> => {
+      const marker = hostMarker(restoreNotePath(settings.dataDir), { format: jsonMarker(() => true) });
+      const note = await marker.read().catch(() => undefined);
+      return typeof note === "object" ? JSON.stringify(note) : undefined;
+    };
     const transport = createTransport(
       identity,
       { ...handler, restoredFrom, sharedCa: certs?.sharedCa, listProxies: () => listeners.proxyContacts.list() },

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Logger } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { movedPeersPath, pathExists } from "../../platform/host/index.ts";
+import { movedPeersMarker, pathExists } from "../../platform/host/index.ts";
 import type { Member } from "../core/index.ts";
 import { MovedMembers } from "./moved-members.ts";
 
@@ -19,7 +19,7 @@ async function dataDirWith(t: TestContext, text: string): Promise<string> {
   const dataDir = await mkdtemp(join(tmpdir(), "etcd-moved-"));
   t.after(() => rm(dataDir, { recursive: true }));
   await mkdir(join(dataDir, "member"));
-  await writeFile(movedPeersPath(dataDir), text);
+  await writeFile(movedPeersMarker(dataDir).path, text);
   return dataDir;
 }
 
@@ -45,7 +45,7 @@ test("the cluster records a member's own URLs at once, and those of others if th
   const dataDir = await dataDirWith(t, JSON.stringify(moved));
   const updates = await recordedBy(dataDir, { refusals: 1 });
   assert.deepEqual(updates, ["a http://new-a:1 after 1000", "b http://new-b:1 after 5000"]);
-  assert.equal(await pathExists(movedPeersPath(dataDir)), false);
+  assert.equal(await pathExists(movedPeersMarker(dataDir).path), false);
 });
 
 test("two members exchange their URLs through a temporary third URL", async (t) => {

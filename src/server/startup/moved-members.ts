@@ -2,7 +2,7 @@
 // leader, the cluster commits them through its log. The set of voters never changes, so members given different
 // addresses cannot split into two clusters.
 import { type Clock, EtcdError, formatHexId, type Logger } from "../../platform/base/index.ts";
-import { forgetMovedPeers, type MovedPeer, type MovedPeers, readMovedPeers } from "../../platform/host/index.ts";
+import { type MovedPeer, type MovedPeers, movedPeersMarker, readMovedPeers } from "../../platform/host/index.ts";
 import type { Member, MemberPlace } from "../core/index.ts";
 
 /**
@@ -88,7 +88,7 @@ export class MovedMembers {
       }
       await new Promise<void>((resolve) => clock.after(pollIntervalMs, resolve));
     }
-    await forgetMovedPeers(this.#dataDir);
+    await movedPeersMarker(this.#dataDir).remove();
   }
 }
 

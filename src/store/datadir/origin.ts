@@ -2,11 +2,13 @@
 // its own result. Every change of a member goes through its WAL, so a hash of the WAL identifies its state.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { type MemberLocation, memberPaths } from "../../platform/host/index.ts";
+import { markerNames, textMarker } from "../../platform/base/index.ts";
+import { hostMarker, type MemberLocation, memberPaths } from "../../platform/host/index.ts";
 
-const originPath = (dataDir: string): string => join(dataDir, "member", "ORIGIN");
+const originMarker = (dataDir: string) =>
+  hostMarker(join(dataDir, "member", markerNames.origin), { format: textMarker });
 
 /** @param conversion - Describes the other inputs that affect the result, such as the target version. */
 export async function computeOrigin({ dataDir, walDir }: MemberLocation, conversion: string): Promise<string> {
@@ -19,10 +21,13 @@ export async function computeOrigin({ dataDir, walDir }: MemberLocation, convers
 }
 
 export async function hasOrigin(dataDir: string, origin: string): Promise<boolean> {
-  return (await readFile(originPath(dataDir), "utf8").catch(() => undefined)) === origin;
+  return (
+    (await originMarker(dataDir)
+      .read()
+      .catch(() => undefined)) === origin
+  );
 }
 
-/** Writes the ORIGIN file without a sync, because the directory being built is synced as a whole later. */
 export async function writeOrigin(building: string, origin: string | undefined): Promise<void> {
-  if (origin !== undefined) await writeFile(originPath(building), origin, { flag: "wx", mode: 0o600 });
+  if (origin !== undefined) await originMarker(building).write(origin);
 }
