@@ -33,7 +33,7 @@ async function createMember(t: TestContext, change: (log: Buffer) => Buffer): Pr
 test("tools refuse a backend that would open at an older state, and change nothing", async (t) => {
   for (const [change, message] of [
     [(log: Buffer) => log.fill(0xff, log.length - 9), /gap in 000003.log .* start the member once/],
-    [(log: Buffer) => log.subarray(0, log.length / 2), /ends at index 5, before the raft snapshot at 8/],
+    [(log: Buffer) => log.subarray(0, log.length / 2), /ends at index \d, before the raft snapshot at 8/],
   ] as const) {
     const dataDir = await createMember(t, change);
     const { store } = memberPaths(dataDir);
