@@ -236,6 +236,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "snapshots",
     "maintenance",
     "repair",
+    "salvage",
     "member",
     "runtime",
     "start",

@@ -65,6 +65,7 @@ const additional: readonly string[] = [
   "etcdutl import",
   "etcdutl export",
   "etcdutl snapshot export",
+  "etcdutl snapshot salvage",
   "etcdutl help",
   ...["running-endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "user", "password"].map(
     (flag) => `etcdutl snapshot restore --${flag}`,

@@ -141,11 +141,30 @@ including those that are only in the WAL. The data directory is not modified.
   load: async () => (await import("./export-snapshot.ts")).run,
 };
 
+const salvage: Command = {
+  name: "salvage",
+  operands: "<directory> <filename> [options]",
+  short: "Saves a snapshot of what is left in a damaged data directory",
+  long: `Use this when the last copy of a cluster's data is damaged. It lists the keys that are lost, and those that may be wrong or
+outdated. The member must be stopped. The data directory is not modified.
+`,
+  flags: [
+    {
+      name: "allow-no-auth",
+      kind: "bool",
+      help: "Save a snapshot without authentication if the authentication data is lost",
+    },
+    walDirFlag,
+    dryRunFlag,
+  ],
+  load: async () => (await import("./salvage-snapshot.ts")).run,
+};
+
 const snapshot: Command = {
   name: "snapshot",
   operands: "<subcommand>",
   short: "Manages etcd node snapshots",
-  commands: [exportSnapshot, restore, status, save],
+  commands: [exportSnapshot, restore, salvage, status, save],
 };
 
 const clusterRestore: Command = {

@@ -1,37 +1,24 @@
 // `etcdutl snapshot export` saves a stopped member's state from just before a given log entry. It is the way to recover
 // a cluster from an entry that no member can apply.
-import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { appendFile, link, mkdtemp, rm } from "node:fs/promises";
-import { join } from "node:path";
 import { badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
-import { Metrics, makeNamesDurable, memberPaths } from "../../platform/host/index.ts";
+import { Metrics, memberPaths } from "../../platform/host/index.ts";
 import type { Entry } from "../../raft/index.ts";
 import { replayEntries } from "../../server/core/index.ts";
-import { BcryptPasswords } from "../../server/tokens/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import {
-  acquireDataDir,
   type CopiedLog,
   copyDatabases,
   copyLog,
   exists,
   type MemberTools,
   memberTools,
-  rejectLinksIn,
   writeStoreFile,
 } from "../../store/datadir/index.ts";
+import { createPasswordHasher, type OfflineSnapshot, saveOfflineSnapshot } from "./offline-snapshot.ts";
 import { asCliError } from "./output.ts";
 
-/** The default of `--bcrypt-cost`. */
-const bcryptCost = 10;
-
-interface SnapshotExport {
-  readonly dataDir: string;
-  readonly walDir: string;
-  readonly file: string;
+interface SnapshotExport extends OfflineSnapshot {
   readonly beforeIndex: number;
-  readonly isDryRun: boolean;
 }
 
 export async function run(invocation: CliInvocation): Promise<void> {
@@ -43,45 +30,24 @@ export async function run(invocation: CliInvocation): Promise<void> {
   }
   const beforeIndex = Number(flags.integer("before-index"));
   const request = { dataDir, file, beforeIndex, isDryRun, walDir: flags.text("wal-dir") };
-  const { revision, isNew } = await exportSnapshot(request, memberTools(io)).catch(asCliError);
-  const state = isNew ? `${isDryRun ? "would be " : ""}saved` : "is already";
-  reporter.info(`Snapshot ${state} at ${file}: revision ${revision}, log entries up to index ${beforeIndex - 1}`);
+  const { result: revision, isNew, summary } = await exportSnapshot(request, memberTools(io)).catch(asCliError);
+  reporter.info(`${summary}: revision ${revision}, log entries up to index ${beforeIndex - 1}`);
   finish(isNew, { path: file, revision });
 }
 
 /** Works on copies of the WAL and the store, beside the new file. */
-async function exportSnapshot(
-  request: SnapshotExport,
-  tools: MemberTools,
-): Promise<{ revision: number; isNew: boolean }> {
-  const { dataDir, walDir, file } = request;
+async function exportSnapshot(request: SnapshotExport, tools: MemberTools) {
+  const { dataDir, walDir } = request;
   const paths = memberPaths(dataDir, walDir);
   if (!(await exists(paths.store))) {
     throw new Error(`${dataDir} holds no member of this etcd: ${paths.store} does not exist`);
   }
-  await rejectLinksIn(dataDir, walDir, file);
-  const lock = await acquireDataDir(dataDir, tools);
-  let scratch: string | undefined;
-  try {
-    scratch = await mkdtemp(`${file}.partial-`);
+  return saveOfflineSnapshot({ ...request, tools }, async (scratch, unfinished) => {
     const copy = memberPaths(scratch);
     const log = await copyLog(paths, copy, tools);
     await copyDatabases(paths.store, copy.store);
-    const unfinished = join(scratch, "snapshot.db");
-    const revision = await writeSnapshot({ ...request, file: unfinished, store: copy.store, log }, tools);
-    if (await exists(file)) {
-      if ((await hashFile(file)).equals(await hashFile(unfinished))) return { revision, isNew: false };
-      throw new Error(`${file} already exists, with other content`);
-    }
-    if (!request.isDryRun) {
-      await link(unfinished, file);
-      await makeNamesDurable(tools.disk, file);
-    }
-    return { revision, isNew: true };
-  } finally {
-    if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
-    lock.release();
-  }
+    return writeSnapshot({ ...request, file: unfinished, store: copy.store, log }, tools);
+  });
 }
 
 async function writeSnapshot(
@@ -91,18 +57,16 @@ async function writeSnapshot(
   const backend = await openLevelBackend({ path: store, disk: tools.disk });
   try {
     const entries = entriesBetween(log, { storeIndex: backend.consistentIndex.index, beforeIndex });
-    const passwords = new BcryptPasswords(bcryptCost);
     const { revision, membership } = await replayEntries(
       { backend, entries },
       {
         ...tools,
         identity: log,
         metrics: new Metrics().etcd,
-        hashPassword: async (password) => btoa(await passwords.hash(password)),
+        hashPassword: createPasswordHasher(),
       },
     );
     await writeStoreFile({ backend, membership, v2Store: "with keys" }, file, tools);
-    await appendFile(file, await hashFile(file), { flush: true });
     return revision;
   } finally {
     await backend.close();
@@ -125,10 +89,4 @@ function entriesBetween(
     );
   }
   return log.entriesAfter(storeIndex).filter(({ index }) => index < beforeIndex);
-}
-
-async function hashFile(path: string): Promise<Buffer> {
-  const hash = createHash("sha256");
-  for await (const chunk of createReadStream(path)) hash.update(chunk);
-  return hash.digest();
 }

@@ -28,6 +28,7 @@ export { noPeers } from "./peers/no-peers.ts";
 export { type DataFault, isStoreDamage, RepairNeededError } from "./repair/data-fault.ts";
 export { Repair, type RepairSources } from "./repair/repair.ts";
 export type { RunningMember } from "./runtime/member-runtime.ts";
+export { type KeyDoubt, type SalvageReport, salvage } from "./salvage/salvage.ts";
 export type { ClientSnapshot } from "./snapshots/client-snapshots.ts";
 export { startMember } from "./start/start-member.ts";
 export { replayEntries } from "./state-machine/replay.ts";

@@ -5,6 +5,8 @@ export { findBackendGap, type InspectedBackend, inspectBackend } from "./inspect
 export type { MigrationProgress } from "./migrate.ts";
 export { moveAside, removeAside } from "./move-aside.ts";
 export { openLevelBackend } from "./open-level.ts";
+export { type DatabaseRemains, emptyDatabase, readRemains } from "./salvage/database-remains.ts";
+export { type FoundRecord, findRecords, type SegmentRemains, valueStates } from "./salvage/segment-remains.ts";
 export { findByRevision } from "./segments/directory.ts";
 export { headEnd, headIsTombstone, headPayloadStart } from "./segments/heads.ts";
 export type { HistoryView } from "./segments/history-view.ts";

@@ -2,8 +2,9 @@
 import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import { isUnreadable } from "../../platform/base/index.ts";
 import { actAs, isPinned, memberPaths } from "../../platform/host/index.ts";
-import { openLevelBackend } from "../backend/index.ts";
+import { isDamage, openLevelBackend } from "../backend/index.ts";
 import { loadMembership } from "../membership/index.ts";
 import { acquireDataDir, findDataOwner, type MemberTools, memberTools } from "./data-dir.ts";
 import { writeStoreFile } from "./export-member.ts";
@@ -115,7 +116,11 @@ async function openStoreDirectory(path: string): Promise<StoreFile> {
     };
   } catch (error) {
     await clear();
-    throw error;
+    if (!isDamage(error) && !isUnreadable(error)) throw error;
+    const dataDir = basename(dirname(store)) === "member" ? dirname(dirname(store)) : "DATA-DIR";
+    throw new Error(`${store} is damaged; save its undamaged keys with "etcdutl snapshot salvage ${dataDir} FILE"`, {
+      cause: error,
+    });
   }
 }
 

@@ -5,4 +5,5 @@ export { decodeKeyValue, withoutValue } from "./key-value.ts";
 export { openStore } from "./mvcc-store.ts";
 export type { PageLease, PageRef } from "./page.ts";
 export { createRevisionImporter, revisionEntries, revisionEntrySizes } from "./revision-entries.ts";
+export { copyKeys, type KeySurvey, lostValue, type RevisionGap, surveyKeys } from "./salvage-keys.ts";
 export * from "./store-contract.ts";

@@ -148,7 +148,7 @@ async function openTable(source: Source, name: string): Promise<Iterator<LevelVe
 }
 
 /** Returns zeros for the pages of a file that the medium cannot supply. */
-function skipBadSectors(disk: ReadOnlyDisk, onDamage: (description: string) => void): FileReader {
+export function skipBadSectors(disk: ReadOnlyDisk, onDamage: (description: string) => void): FileReader {
   const ignoreUnreadable = (error: unknown): undefined => {
     if (!isUnreadable(error)) throw error;
   };

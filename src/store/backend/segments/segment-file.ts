@@ -25,7 +25,7 @@ interface ReadFailure extends ErrorOptions {
   readonly reason: string;
 }
 
-function formatSegmentName(number: number): string {
+export function formatSegmentName(number: number): string {
   return `${`${number}`.padStart(6, "0")}.seg`;
 }
 

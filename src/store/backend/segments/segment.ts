@@ -36,7 +36,7 @@ interface CheckedRange {
   readonly source?: ReadOnlyFile | undefined;
 }
 
-function decodeDescriptor(descriptor: Buffer) {
+export function decodeDescriptor(descriptor: Buffer) {
   const number = (at: number): number => descriptor.readUInt32LE(at);
   return {
     isSealed: number(0) === 1,
@@ -68,7 +68,7 @@ export class Segment {
   }
 
   /** Loads the directory. Only an unsealed segment without an outline is read in full. @throws {BackendError} */
-  async load(descriptor: Buffer, pieces: readonly OutlinePiece[]): Promise<void> {
+  async load(descriptor: Buffer, pieces: readonly OutlinePiece[] = []): Promise<void> {
     const { isSealed, dataBytes, headsBytes, headsCrc, crc, dead, ...size } = decodeDescriptor(descriptor);
     const { directory, heads, dataCrc } = decodeOutline(pieces);
     await this.file.open(isSealed ? dataBytes + headsBytes + directoryBytes(size) : dataBytes);

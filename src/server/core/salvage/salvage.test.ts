@@ -1,0 +1,220 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Disk } from "../../../platform/base/index.ts";
+import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
+import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
+import { byTier, testSeed } from "../../../platform/base/testing/test-run.ts";
+import { Metrics } from "../../../platform/host/index.ts";
+import { EntryType, emptyConfState } from "../../../raft/index.ts";
+import { silentLogger } from "../../../store/apply/testing/key-space.ts";
+import { createMemoryBackend } from "../../../store/backend/testing/memory-backend.ts";
+import { openSimulatedBackend } from "../../../store/backend/testing/simulated-backend.ts";
+import { openStore } from "../../../store/mvcc/index.ts";
+import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
+import { compactAll, readKeys } from "../../../store/mvcc/testing/stored-keys.ts";
+import { createWal } from "../../../store/wal/index.ts";
+import { etcdserverpb as pb } from "../../../wire/protobuf/index.ts";
+import { replayEntries } from "../state-machine/replay.ts";
+import { salvage } from "./salvage.ts";
+
+type Request = Partial<pb.InternalRaftRequest>;
+const dirs = { store: "/store", wal: "/wal" };
+const deps = {
+  clock: new EagerClock(),
+  logger: silentLogger,
+  hashPassword: async () => "",
+  identity: { memberId: 1n, clusterId: 1n },
+  metrics: new Metrics().etcd,
+};
+
+function put(key: string, value: string, fields: Partial<pb.PutRequest> = {}): pb.PutRequest {
+  return pb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value), ...fields });
+}
+
+function putIf([key, value]: readonly [string, string], requestPut: pb.PutRequest): Request {
+  const compare = pb.Compare.create({
+    key: Buffer.from(key),
+    target: pb.CompareTarget.VALUE,
+    value: Buffer.from(value),
+  });
+  return { txn: pb.TxnRequest.create({ compare: [compare], success: [pb.RequestOp.create({ requestPut })] }) };
+}
+
+/** The WAL has all requests, and the backend the first `applied`. */
+async function writeMember(
+  requests: readonly Request[],
+  { applied = requests.length, isRestored = true, isReceived = false } = {},
+) {
+  const disk = new MemoryDisk();
+  const header = pb.RequestHeader.create({ id: 1n, username: "root", authRevision: 1_000 });
+  const entries = [
+    Buffer.alloc(0),
+    ...requests.map((request) => pb.InternalRaftRequest.encode(pb.InternalRaftRequest.create({ header, ...request }))),
+  ].map((data, at) => ({ index: at + 1, term: at === 0 ? 1 : 2, type: EntryType.normal, data }));
+  const wal = await createWal(disk, { ...deps, dir: dirs.wal, metadata: Buffer.of(8, 1), segmentBytes: 1 << 18 });
+  await wal.append({ entries: entries.slice(0, 1), hardState: { term: 1, vote: 1n, commit: 1 } });
+  if (isRestored) await wal.saveSnapshot({ index: 1, term: 1, confState: emptyConfState });
+  await wal.append({ entries: entries.slice(1), hardState: { term: 2, vote: 1n, commit: applied + 1 } });
+  await wal.close();
+  let backend = await openSimulatedBackend({ disk, dir: dirs.store, writeBufferBytes: 4096, segmentBytes: 30_000 });
+  if (isReceived) {
+    const successor = await backend.successor();
+    await successor.takeOver();
+    backend = successor.backend;
+  }
+  for (let at = 0; at <= applied; at += 10) {
+    await replayEntries({ backend, entries: entries.slice(at, Math.min(at + 10, applied + 1)) }, deps);
+    if (at % 70 !== 60) continue;
+    const store = await openStore({ ...deps, backend });
+    await compactAll(store);
+    await backend.withoutGarbageCollection(() => store.close());
+  }
+  await backend.commit({ sync: true });
+  await backend.close();
+  return disk;
+}
+
+async function run(disk: Disk) {
+  const into = await createMemoryBackend();
+  const report = await salvage({ ...deps, disk, dirs, into });
+  return { ...report, into, values: await readKeys(await openStore({ ...deps, backend: into })) };
+}
+
+function drawRequests(random: SeededRandom, hasAuth: boolean) {
+  const model = new Map<string, string>();
+  const leased = new Set<string>();
+  const grant = { leaseGrant: pb.LeaseGrantRequest.create({ id: 7n, ttl: 60n }) };
+  const requests: Request[] = [grant];
+  if (hasAuth)
+    requests.push(
+      { authUserAdd: pb.AuthUserAddRequest.create({ name: "root", hashedPassword: "eA==" }) },
+      { authUserGrantRole: pb.AuthUserGrantRoleRequest.create({ user: "root", role: "root" }) },
+      { authEnable: pb.AuthEnableRequest.create() },
+    );
+  const drawKey = (): string => `k${10 + random.below(40)}`;
+  for (let n = 0; n < 200; n++) {
+    const [key, other, value, kind] = [drawKey(), drawKey(), `${n}`.padEnd(random.below(2_000), "v"), random.below(20)];
+    if (kind === 0) {
+      requests.push({ leaseRevoke: pb.LeaseRevokeRequest.create({ id: 7n }) }, grant);
+      for (const name of leased) model.delete(name);
+    } else if (kind < 4) {
+      requests.push({
+        deleteRange: pb.DeleteRangeRequest.create({
+          key: Buffer.from(key),
+          rangeEnd: Buffer.from(kind === 1 ? `${key}z` : ""),
+        }),
+      });
+      model.delete(key);
+    } else if (kind === 4) {
+      requests.push({ put: put(key, "", { ignoreValue: true, ignoreLease: true }) });
+    } else if (kind < 7) {
+      requests.push({ v2: pb.Request.create({ method: "PUT", path: `/1/${key}/${other}`, val: "v" }) });
+    } else {
+      const request = put(key, value, { lease: kind % 4 === 0 ? 7n : 0n });
+      requests.push(kind < 10 && model.has(other) ? putIf([other, model.get(other)!], request) : { put: request });
+      model.set(key, value);
+      leased[request.lease === 0n ? "delete" : "add"](key);
+    }
+  }
+  return { requests, values: Object.fromEntries(model) };
+}
+
+/** Damages files, and returns a view of the disk that has bad sectors. */
+async function damage(disk: MemoryDisk, random: SeededRandom): Promise<Disk> {
+  const bad = new Map<string, number>();
+  for (let left = 1 + random.below(3); left > 0; left--) {
+    const files = [...disk.walk(dirs.store), ...disk.walk(dirs.wal)];
+    const [path, file] = files[random.below(files.length)]!;
+    const bytes = await disk.readFile(path);
+    const size = bytes.findLastIndex((byte) => byte !== 0) + 1;
+    const way = size === 0 ? 0 : random.below(6);
+    // The heads and the directory are at the end.
+    const at = size - 1 - random.below(Math.max(1, random.below(2) === 0 ? size : Math.min(size, 1_500)));
+    if (way === 0) await disk.remove(path);
+    else if (way === 1) bad.set(path, at);
+    else
+      file.damage(
+        way < 4 ? Buffer.of(bytes[at]! ^ (1 << random.below(8))) : random.bytes(Math.min(512, size - at)),
+        at,
+      );
+  }
+  const fail = () => Promise.reject(Object.assign(new Error("EIO"), { code: "EIO", errno: -5 }));
+  // It lacks the methods that change files.
+  const view: Partial<Disk> = {
+    exists: (path) => disk.exists(path),
+    sizeOf: (path) => disk.sizeOf(path),
+    readDirectory: (path) => disk.readDirectory(path),
+    readFile: (path) => disk.readFile(path).then((bytes) => (bad.has(path) ? fail() : bytes)),
+    async open(path) {
+      const [file, at = -1] = [await disk.open(path, "existing"), bad.get(path)];
+      const read = (into: Buffer, from: number) =>
+        from <= at && at < from + into.length ? fail() : file.read(into, from);
+      return { ...file, read, write: () => assert.fail(), truncate: () => assert.fail() };
+    },
+  };
+  return view as Disk;
+}
+
+test("after any damage, each key is right or listed, and authentication is never silently disabled", async () => {
+  const counts = { right: 0, listed: 0 };
+  for (let seed = testSeed; seed < testSeed + byTier({ gate: 6, full: 100 }); seed++) {
+    const random = new SeededRandom(seed);
+    const hasAuth = seed % 2 === 0;
+    const { requests, values } = drawRequests(random, hasAuth);
+    const disk = await writeMember(requests, {
+      applied: requests.length - random.below(30),
+      isRestored: seed % 5 > 0,
+      isReceived: seed % 3 === 0,
+    });
+    const intact = await run(disk);
+    assert.deepEqual([intact.values, intact.lostKeys, intact.uncertainKeys, intact.warnings], [values, [], [], []]);
+    for (let round = 0; round < 30; round++) {
+      const found = await run(await damage(disk.crashed({ unsynced: "lost" }), random));
+      const context = `seed ${seed}, round ${round}`;
+      assert.notEqual(found.auth, hasAuth ? "disabled" : "enabled", context);
+      for (const key of Object.keys({ ...values, ...found.values })) {
+        assert.doesNotMatch(found.values[key] ?? "", /salvage/, context);
+        const isListed =
+          key in found.values
+            ? found.uncertainKeys.some((one) => one.key === key)
+            : found.lostKeys.includes(key) || found.lostRevisions.length > 0;
+        assert.ok(isListed || found.values[key] === values[key], `${context}: ${key}`);
+        counts[isListed ? "listed" : "right"]++;
+      }
+    }
+  }
+  assert.ok(counts.right > counts.listed && counts.listed > 0, JSON.stringify(counts));
+});
+
+test("a lost value is named with the transaction that compares it, unless the WAL is complete", async () => {
+  const large = "x".repeat(20_000);
+  const alarm = pb.AlarmRequest.create({ action: 1, memberId: 1n, alarm: pb.AlarmType.CORRUPT });
+  const requests = [
+    { put: put("a", "old") },
+    { put: put("a", large) },
+    { put: put("b", "old") },
+    { put: put("c", "new") },
+    putIf(["a", large], put("b", "new")),
+    { alarm },
+  ];
+  for (const isRestored of [true, false]) {
+    const disk = await writeMember(requests, { applied: 3, isRestored });
+    new Map(disk.walk(dirs.store)).get("/store/000001.seg")!.damage(Buffer.alloc(512), 5_000);
+    const { values, lostKeys, uncertainKeys, lostRevisions, into } = await run(disk);
+    const expected = isRestored
+      ? [{ b: "old", c: "new" }, ["a"], [{ key: "b", reason: "replayed" }]]
+      : [{ a: large, b: "new", c: "new" }, [], []];
+    assert.deepEqual([values, lostKeys, uncertainKeys], expected);
+    assert.deepEqual([lostRevisions, (await Array.fromAsync(into.entries("alarm"))).flat()], [[], []]);
+  }
+});
+
+test("the segments alone give every key, as uncertain", async () => {
+  const { requests, values } = drawRequests(new SeededRandom(testSeed), true);
+  const disk = await writeMember(requests);
+  for (const [path] of [...disk.walk(dirs.store), ...disk.walk(dirs.wal)])
+    if (!path.endsWith(".seg")) await disk.remove(path);
+  const found = await run(disk);
+  assert.partialDeepStrictEqual(found.values, values);
+  assert.deepEqual([found.uncertainKeys.length, found.auth], [found.keys, "lost"]);
+});
