@@ -4,6 +4,7 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { memberPaths } from "../../../src/platform/host/index.ts";
+import { memberTools, restorePoint } from "../../../src/store/datadir/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
@@ -55,6 +56,25 @@ test("a last copy with a bad bit and a bad sector is salvaged, and both implemen
   assert.match(report, /^uncertain: "canary" .*corrected\nlost: "\\x1b\[2J"\nwarning: .*\n.* 2 keys, /);
   assert.equal(JSON.parse(await etcdutlOutput("snapshot", "salvage", data, file, "-w", "json")).changed, false);
   assert.deepEqual(await readFiles(join(data, "member")), before);
+
+  // `etcdctl restore` does this, and controls the service.
+  const [dataDir, url] = [join(dir, "raised"), "http://localhost:2380"];
+  await restorePoint(
+    {
+      point: { snapshot: file, withOpenFiles: (work) => work(), async *changes() {}, leaseTtl: () => undefined },
+      member: { name: "default", initialCluster: `default=${url}`, advertisePeerUrls: url },
+      tokenPrefix: "test",
+      raised: () => 1e9,
+      dataDir,
+      walDir: "",
+    },
+    memberTools({ stderr: { isTerminal: false, write: () => undefined } }),
+  );
+  assert.deepEqual(await writeAndRead(dataDir, { values: { after: "1" } }), { ...kept, after: "1" });
+  assert.match(
+    await etcdutlOutput("snapshot", "salvage", dataDir, join(dir, "again.db")),
+    /^Snapshot .* 1000000001, 3 keys/,
+  );
 
   for (const name of await readdir(store)) if (!name.endsWith(".seg")) await rm(join(store, name));
   const bare = join(dir, "bare.db");
