@@ -147,6 +147,7 @@ const lazy: Readonly<Record<string, string>> = {
   "src/server/limits-file/watch-limits-file.ts": "limits are read at the start, too",
   "src/server/bootstrap/open-discovery.ts": "a new member looks for its cluster",
   "src/platform/config/readers/config-file.ts": "settings are read",
+  "src/server/check-config/examine-member-data.ts": "only for --check-config",
   "src/proxy/tcp/command.ts": "chosen by the command line",
   "src/proxy/grpc/command.ts": "chosen by the command line",
   "src/proxy/grpc/start.ts": "profiles are prepared at the start",

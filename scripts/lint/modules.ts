@@ -169,6 +169,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "platform/tls",
     "store/datadir",
     "admin",
+    "server/core",
     "server/limits-file",
     "server/service",
     "server/tokens",

@@ -13,6 +13,9 @@ const run = promisify(execFile);
 /** Release 1.0.0, the last one with data format 2. */
 export const lastFormat2Commit = "eaf18094";
 
+/** Release 1.1.0, the first one with data format 3. */
+export const firstFormat3Commit = "8129790e";
+
 /** Oldest first. `minor` is that of the etcd version which the release reports. */
 export const releases = [
   { commit: "64ca7fa", minor: 5 },

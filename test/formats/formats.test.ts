@@ -1,11 +1,12 @@
 // Every later release reads all data that a release has stored. record.ts adds the sample of a release.
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Machine } from "../admin/backup/restored-member.ts";
 import { ServiceManager } from "../admin/backup/service-manager.ts";
 import { etcdutlOutput, startOn } from "../bin/etcdutl/etcdutl.ts";
+import { ClusterMember } from "../support/cluster/member.ts";
 import { asRoot, type BackupContents, type Contents, contentsOf, endings, etcdctl, withoutIds } from "./contents.ts";
 import { archives, isRelease, migratedArchives, migrationMessage, unpack } from "./samples.ts";
 
@@ -60,3 +61,15 @@ for (const archive of archives) {
     }
   });
 }
+
+test("/livez responds during a migration", async (t) => {
+  const nodeArgs = ["--import", join(import.meta.dirname, "hold-migration.mjs")];
+  const member = await ClusterMember.create({ kind: "appliance", name: "default", nodeArgs });
+  t.after(() => member.dispose());
+  cpSync(join(await unpack(t, "release-1.0.0.tar.gz"), endings[0]!), member.dataDir, { recursive: true });
+  member.start();
+  await member.logShows(new RegExp(migrationMessage), 0);
+  assert.deepEqual([(await member.get("/livez"))?.status, (await member.get("/health"))?.status], [200, 503]);
+  await member.ask("continue");
+  await member.ready();
+});

@@ -126,6 +126,10 @@ export const checkConfigMeanings = {
   "data-dir-permissive": "The `mode` of `path` gives other users access",
   "data-dir-proxy": "`path` holds a proxy, so a proxy will start",
   "data-dir-restore-unfinished": "A restore was interrupted (`message`)",
+  "data-dir-damaged": "The member will start, but some values are damaged (`detail`, `remedy`)",
+  "data-dir-needs-repair":
+    "The next start has to repair the data (`detail`), and may need the other members (`needsOthers`)",
+  "data-dir-unusable": "The WAL or the backend prevents a start (`detail`, `remedy`)",
   "data-dir-unreadable": "The data directory cannot be read (`reason`)",
   "data-dir-upstream": "`path` holds upstream's data, which needs an import",
   "directory-inaccessible": "`path` cannot be used (`reason`)",

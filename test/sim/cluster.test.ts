@@ -39,10 +39,22 @@ test("clusters with seeds that have failed before pass all checks", async () => 
 });
 
 test("clusters repair the damaged files of a minority", async () => {
-  // The last four have failed before. Add `--damage` to replay one.
-  const reports = await passingRuns([1, 10, 29, 76, 95, 382], { damagesData: true });
+  // The last five have failed before. Add `--damage` to replay one.
+  const reports = await passingRuns([1, 10, 29, 76, 95, 382, 1_936_219_937], { damagesData: true });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
-  for (const kind of ["rebuilt the WAL from the leader's", "rebuilt the backend from another member"]) {
+  for (const kind of [
+    "rebuilt the WAL",
+    "rebuilt the backend from the WAL",
+    "rebuilt the backend from another member",
+  ]) {
     assert.ok(seen.has(kind), `no member has ${kind}`);
   }
+});
+
+test("clusters with damage on any number of members return, or print a remedy that works", async () => {
+  // Add `--disaster` to replay one.
+  const reports = await passingRuns([1, 2, 6, 10, 11, 22, 63, 133, 166], { isDisaster: true });
+  const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
+  for (const kind of ["remedy: touch", "remedy: snapshot salvage", "site-wide power cut"])
+    assert.ok(seen.has(kind), `no run has "${kind}"`);
 });

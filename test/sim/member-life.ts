@@ -106,7 +106,7 @@ export async function beginLife(machine: Machine, options: Partial<MemberOptions
       disk: machine.disk,
       logger: silent,
       metrics: new Metrics(),
-      backend: await machine.openStore(clock, dirs.store),
+      openBackend: () => machine.openStore(clock, dirs.store),
       sha1: (bytes: Buffer) => createHash("sha1").update(bytes).digest(),
       credentials: plainCredentials,
       connect: noPeers,

@@ -120,26 +120,24 @@ class Life {
   }
 
   async #start(machine: Machine): Promise<void> {
-    const starting = machine.openStore(this.clock, dirs.store).then((backend) =>
-      startMember(
-        options,
-        {
-          clock: this.clock,
-          random: new SeededRandom(3),
-          disk: machine.disk,
-          logger: silent,
-          metrics: new Metrics(),
-          backend,
-          sha1,
-          credentials: plainCredentials,
-          connect: (_own, handler) => {
-            this.#handler = handler;
-            return { ...noPeers(), send: (messages) => this.#heard(messages) };
-          },
-          fatal: () => this.#die(),
+    const starting = startMember(
+      options,
+      {
+        clock: this.clock,
+        random: new SeededRandom(3),
+        disk: machine.disk,
+        logger: silent,
+        metrics: new Metrics(),
+        openBackend: () => machine.openStore(this.clock, dirs.store),
+        sha1,
+        credentials: plainCredentials,
+        connect: (_own, handler) => {
+          this.#handler = handler;
+          return { ...noPeers(), send: (messages) => this.#heard(messages) };
         },
-        dirs,
-      ),
+        fatal: () => this.#die(),
+      },
+      dirs,
     );
     this.#running = await passTimeUntil(this.clock, starting);
     this.#running.ready.catch(nobody);

@@ -7,6 +7,7 @@ export type { DataCondition } from "./data-condition.ts";
 export * from "./disk-errors.ts";
 export * from "./errors.ts";
 export * from "./exact-text.ts";
+export * from "./file-tree.ts";
 export * from "./finding.ts";
 export * from "./free-buffer.ts";
 export * from "./go-duration.ts";

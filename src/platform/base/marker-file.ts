@@ -12,9 +12,13 @@ export const markerNames = {
   moved: "MOVED",
   restored: "RESTORED",
   origin: "ORIGIN",
+  repairing: "REPAIRING",
+  repairs: "REPAIRS",
+  acceptLoss: "ACCEPT-LOSS-",
   // In `member/store`.
   inUse: "IN-USE",
   prepared: "PREPARED",
+  verify: "VERIFY",
 } as const;
 
 export interface MarkerFormat<Content> {

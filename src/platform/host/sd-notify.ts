@@ -10,7 +10,7 @@ interface NativeNotify {
 }
 
 /** systemd cuts status texts at some length; this stays below it, in characters. */
-const statusCharsMax = 256;
+const statusCharsMax = 1_000;
 
 export interface NotifyOptions {
   readonly clock: Clock;

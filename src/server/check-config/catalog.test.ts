@@ -8,10 +8,11 @@ const codes = `
   bootstrap-discovery bootstrap-even bootstrap-host-unresolved bootstrap-ignored bootstrap-join
   bootstrap-join-alone bootstrap-new bootstrap-proxy bootstrap-single certificate-expired certificate-expiring
   certificate-host-mismatch certificate-not-yet-valid certificate-valid clock-behind-data clock-implausible clock-ok
-  data-dir-conflict data-dir-empty data-dir-for-proxy
+  data-dir-conflict data-dir-damaged data-dir-empty data-dir-for-proxy
   data-dir-foreign-files data-dir-import-pending data-dir-import-unfinished
-  data-dir-member data-dir-missing data-dir-permissive data-dir-proxy data-dir-restore-unfinished
-  data-dir-unreadable data-dir-upstream
+  data-dir-member data-dir-missing
+  data-dir-needs-repair data-dir-permissive data-dir-proxy data-dir-restore-unfinished
+  data-dir-unreadable data-dir-unusable data-dir-upstream
   directory-inaccessible directory-not-creatable disk-space-low disk-space-ok key-mismatch key-world-readable
   limits-file-invalid listen-failed listen-in-use-by-member listen-ok listen-privileged-port listen-unencrypted
   log-output-unusable peers-file-unwritable renewal-inaccessible renewal-read-only

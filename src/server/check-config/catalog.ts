@@ -198,6 +198,21 @@ export const checkConfigCatalog = {
     text: p.message,
     remedy: "use the same directory in both places, or move away the one that is no longer needed",
   }),
+  "data-dir-needs-repair": (p: { detail: string; needsOthers: boolean }) => ({
+    severity: "warning",
+    text: `the next start has to repair the data: ${p.detail}`,
+    remedy: p.needsOthers ? "make sure that all other members run, and check the disk" : "check the disk",
+  }),
+  "data-dir-damaged": (p: { detail: string; remedy: string }) => ({
+    severity: "warning",
+    text: `the member will run with damaged values: ${p.detail}`,
+    remedy: p.remedy,
+  }),
+  "data-dir-unusable": (p: { detail: string; remedy: string }) => ({
+    severity: "problem",
+    text: p.detail,
+    remedy: p.remedy,
+  }),
   "data-dir-unreadable": (p: { reason: string }) => ({
     severity: "problem",
     text: p.reason,

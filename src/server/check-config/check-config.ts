@@ -21,6 +21,7 @@ import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineDataDir } from "./examine-data-dir.ts";
 import { examineListeners } from "./examine-listeners.ts";
+import { examineMemberData } from "./examine-member-data.ts";
 import { examineOutputs } from "./examine-outputs.ts";
 import { examineRenewal, listRenewedDirectories } from "./examine-renewal.ts";
 import { examineSandbox } from "./examine-sandbox.ts";
@@ -127,6 +128,7 @@ async function examineMachine(
     ...(isProxy ? [] : await examineAuthToken(settings.authToken, account)),
     ...(await examineOutputs(settings, { account, isProxy, isService: files.length > 0 })),
     ...data.findings,
+    ...(data.holds === "member" && !isRunning ? await examineMemberData(settings) : []),
     ...(files.length > 0 ? await examineSandbox(settings, listRenewedDirectories(settings, isProxy)) : []),
     ...(await examineBootstrap(resolution, data.holds, lookupInTime)),
     examineClock(now, written?.mtime),

@@ -52,7 +52,7 @@ class Cluster {
       disk,
       logger: silentLogger,
       metrics: new Metrics(),
-      backend: await createMemoryDisk().open({ clock }),
+      openBackend: () => createMemoryDisk().open({ clock }),
       sha1: (bytes: Buffer) => createHash("sha1").update(bytes).digest(),
       credentials: plainCredentials,
       connect: network.connect,

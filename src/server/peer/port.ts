@@ -119,6 +119,35 @@ export interface DataReport {
 /** "silent" means that the member is down or has no quorum, and "unsupported" that it is upstream or release 1.0. */
 export type DataResponse = DataReport | "repairing" | "silent" | "unsupported";
 
+export interface EntryPosition {
+  readonly index: number;
+  readonly term: number;
+}
+
+/** What a member has, which it reports without a quorum, and also while its start waits for a repair. */
+export interface DataPosition {
+  readonly memberId: string;
+  /** Absent if the ID was lost with the WAL. */
+  readonly clusterId?: string | undefined;
+  /** The sorted IDs of the voters, separated by commas. Absent while the log has an unfinished membership change. */
+  readonly voters?: string | undefined;
+  readonly role: "leader" | "running" | "waiting";
+  readonly term: number;
+  readonly last: EntryPosition;
+  readonly commit: EntryPosition;
+  /** Whether its log has every entry that it has acknowledged and that may be committed. */
+  readonly hasAllEntries: boolean;
+  /** Whether its backend is intact, or can be rebuilt from its own WAL. */
+  readonly hasBackend: boolean;
+  /** The backend that the caller can download now. */
+  readonly store?: { readonly index: number; readonly bytes: number } | undefined;
+  /** An operator has accepted the loss of the entries after these indexes, for the start of this process. */
+  readonly acceptedIndexes: readonly number[];
+}
+
+/** "unsupported" means that the member runs upstream etcd or a release before 1.2. */
+export type PositionResponse = DataPosition | "silent" | "unsupported";
+
 /** A member's state, available even without a quorum. Identifiers are hex. */
 interface PeerState {
   readonly member: string;
@@ -181,6 +210,7 @@ export interface PeerHandler {
   state(): PeerState;
   /** Reports on this member's data. If the method is absent, the endpoint responds with 404. */
   reportData?(query: DataQuery, caller: PeerCaller): Promise<DataReport>;
+  reportPosition?(caller: PeerCaller): DataPosition;
   /** The proxies that have probed this member since its start. */
   listProxies?(): readonly ProxyContact[];
   /** This handler is absent if the member does not share a CA. */

@@ -29,7 +29,7 @@ import {
 import { type AuditOutput, createClientServer, UserLimits } from "../api/index.ts";
 import { grpcOverheadBytes, type Member } from "../core/index.ts";
 import type { WatchedLimits } from "../limits-file/index.ts";
-import { createRepairingServer } from "../peer/index.ts";
+import { createRepairingServer, type DataPosition } from "../peer/index.ts";
 import {
   type Accept,
   acceptAt,
@@ -83,6 +83,10 @@ class PendingListener {
   constructor(setting: string, limiter?: ConnectionLimiter) {
     this.setting = setting;
     this.limiter = limiter;
+  }
+
+  get isOpen(): boolean {
+    return this.#serving !== undefined;
   }
 
   accept(address: ListenAddress, socket: Socket): void {
@@ -166,13 +170,18 @@ export class Listeners {
   }
 
   /**
-   * Serves only status endpoints while a repair delays the start. They do not speak HTTP/2, so gRPC clients fail to
-   * connect and use other members.
+   * Serves only status endpoints while a repair or a migration delays the start. They do not speak HTTP/2, so gRPC
+   * clients fail to connect and use other members.
    */
   serveRepairing(
     settings: Settings,
-    deps: Pick<ListenersDeps, "logger" | "tls" | "clock" | "metrics"> & { condition(): DataCondition },
+    deps: Pick<ListenersDeps, "logger" | "tls" | "clock" | "metrics"> & {
+      condition(): DataCondition;
+      position(): DataPosition | undefined;
+    },
   ): void {
+    // A running member migrates the files that it receives from release 1.0, and keeps its listeners.
+    if (this.#peers.isOpen) return;
     const { logger, tls, clock, condition } = deps;
     const peers = createRepairingServer(deps);
     this.#peers.open({

@@ -49,9 +49,7 @@ export async function openMember(
   const disk = settings.unsafeNoFsync ? withoutFsync(syncedDisk) : syncedDisk;
   const wal = walDir === "" ? join(dataDir, "member", "wal") : walDir;
   const dirs = { wal, snap: join(dataDir, "member", "snap"), store };
-  const repair = await openRepair(settings, { ...deps, dirs, disk, logger });
-  const backend = await repair.openBackend();
-  logger.debug("opened backend db", { path: store });
+  const { repair, openBackend } = openRepair(settings, { ...deps, dirs, disk, logger });
   const request = new RequestedRecovery(dataDir, { clock: deps.clock, logger, disk });
   const recovery = { request, peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
   return startMember(
@@ -61,7 +59,7 @@ export async function openMember(
       random: new RealRandom(),
       disk,
       logger,
-      backend,
+      openBackend,
       repair,
       connect: connectPeers(settings, deps),
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),

@@ -2,8 +2,8 @@ import type { Clock, DataCondition, Disk, Logger } from "../../platform/base/ind
 import type { Settings } from "../../platform/config/index.ts";
 import type { Metrics, SystemdNotify } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
-import { type DataFault, type MemberDirs, Repair, type RepairSources } from "../core/index.ts";
-import { fetchDataReport, peerDialer } from "../peer/index.ts";
+import { type DataFault, type MemberDeps, type MemberDirs, Repair, type RepairSources } from "../core/index.ts";
+import { fetchDataPosition, fetchDataReport, peerDialer } from "../peer/index.ts";
 import { type MemberTls, tlsAsClient } from "../service/index.ts";
 import type { Listeners } from "./listeners.ts";
 import type { MovedMembers } from "./moved-members.ts";
@@ -35,31 +35,36 @@ const states: readonly DataCondition["state"][] = [
 const extendMs = 30 * 60_000;
 
 /** Connects the repair of a member's data to its machine, to the other members and to monitoring. */
-export async function openRepair(settings: Settings, deps: OpenRepairDeps): Promise<Repair> {
-  const { dirs, metrics, listeners, notify } = deps;
-  const onMigration = reportMigration(deps);
-  // `Repair.open` does not return for a member that must not be repaired.
-  let repair: Repair | undefined;
-  let delayed: DataCondition | undefined;
-  const condition = (): DataCondition => repair?.condition ?? delayed!;
-  for (const state of states) {
-    metrics.etcd.etcd_server_data_state.labels(state).readFrom(() => Number(condition().state === state));
-  }
-  metrics.etcd.etcd_server_data_repairs.readFrom(() => condition().repairs.length);
-  repair = await Repair.open({
+export function openRepair(
+  settings: Settings,
+  deps: OpenRepairDeps,
+): Pick<MemberDeps, "openBackend"> & { readonly repair: Repair } {
+  const { dirs, disk, logger, metrics, listeners, notify } = deps;
+  const serveStatus = (): void =>
+    listeners.serveRepairing(settings, { ...deps, condition: () => repair.condition, position: () => repair.position });
+  const report = reportMigration(deps);
+  const onMigration: typeof report = (progress) => {
+    serveStatus();
+    report(progress);
+  };
+  const repair: Repair = new Repair({
     ...deps,
     name: settings.name,
     isAutomatic: settings.autoRepair,
     checkIntervalMs: settings.dataCheckIntervalMs,
     sources: connectSources(settings, deps),
-    openBackend: () => openLevelBackend({ ...deps, path: dirs.store, onMigration }),
-    onDelay(current) {
-      if (delayed === undefined) listeners.serveRepairing(settings, { ...deps, condition });
-      delayed = current;
-      notify.progress(`NOT SERVING: ${[current.detail, current.remedy].filter(Boolean).join("; ")}`, extendMs);
+    openOffline: (path) => openLevelBackend({ path, disk, logger, onMigration }),
+    onMigration,
+    onDelay({ detail, remedy }) {
+      serveStatus();
+      notify.progress(`NOT SERVING: ${[detail, remedy].filter(Boolean).join("; ")}`, extendMs);
     },
   });
-  return repair;
+  for (const state of states) {
+    metrics.etcd.etcd_server_data_state.labels(state).readFrom(() => Number(repair.condition.state === state));
+  }
+  metrics.etcd.etcd_server_data_repairs.readFrom(() => repair.condition.repairs.length);
+  return { repair, openBackend: () => openLevelBackend({ ...deps, path: dirs.store, onMigration }) };
 }
 
 function connectSources(settings: Settings, { clock, logger, tls, moved }: OpenRepairDeps): RepairSources {
@@ -69,6 +74,7 @@ function connectSources(settings: Settings, { clock, logger, tls, moved }: OpenR
   const ownPeerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   return {
     inspect: (peerUrls, query) => fetchDataReport(peerUrls, query, { clock, dial }),
+    locate: (member) => fetchDataPosition((moved?.placeOf(member) ?? member).peerUrls, { clock, dial }),
     // The module is loaded lazily, because it needs the full client library and few members ever fetch a store.
     async *fetch(own, from) {
       const { fetchStore } = await import("./fetch-store.ts");

@@ -23,7 +23,7 @@ import {
   useHardwareCrc,
 } from "../../platform/host/index.ts";
 import { FullClusterError } from "../bootstrap/index.ts";
-import { type DataFault, type Member, RepairNeededError } from "../core/index.ts";
+import type { Member } from "../core/index.ts";
 import { watchLimitsFile } from "../limits-file/index.ts";
 import { describeStart, findOtherMember, openMemberTls, startServer } from "../service/index.ts";
 import { checkDataDir } from "./check-data-dir.ts";
@@ -31,6 +31,7 @@ import { readMachineFacts } from "./conditions/machine-facts.ts";
 import { MemberConditions } from "./conditions/member-conditions.ts";
 import { listTraits, PeerComparison } from "./conditions/peer-comparison.ts";
 import { findClusterFor } from "./find-cluster.ts";
+import { Lifecycle } from "./lifecycle.ts";
 import { Listeners } from "./listeners.ts";
 import { MovedMembers } from "./moved-members.ts";
 import { openAuditLog } from "./open-audit-log.ts";
@@ -39,14 +40,12 @@ import { loadConsole, openCerts, openTraces, startProfiler } from "./optional-fe
 import { maintainPeersFile } from "./peers-file.ts";
 import { reportStatus, statusLine } from "./report-status.ts";
 import { requireLogins, rootPasswordVariable } from "./require-logins.ts";
-import { restartForRepair, takeInheritedFault } from "./restart-for-repair.ts";
+import { takeInheritedFault } from "./restart-for-repair.ts";
 import { warnReaddressed } from "./warn-readdressed.ts";
 import { watchEventLoop } from "./watch-event-loop.ts";
 
 /** How long running calls may take to finish when the member stops. */
 const stopGraceMs = 300;
-/** A member that needs a repair does not wait longer than this for its own stop. */
-const repairStopMsMax = 10_000;
 
 /**
  * Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and the
@@ -105,16 +104,8 @@ async function serve(
       ? undefined
       : await watchLimitsFile(settings.limitsFile, { clock, logger: log.logger("limits-file") });
   if (settings.heartbeatIntervalMs > stallCheckMsMax) watchEventLoop(clock, metrics.stages);
-  let stopping: Promise<void> | undefined;
-  let dueRepair: DataFault | undefined;
-  const fatal = (error: unknown): never => {
-    if (error instanceof RepairNeededError) dueRepair ??= error.fault;
-    if (dueRepair !== undefined && stopping === undefined) restartForRepair(dueRepair, log);
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    log.logger("server/startup/run-member.ts").fatal("the member stopped on a fatal error", { error: text });
-    log.flushNow();
-    process.exit(1);
-  };
+  const lifecycle = new Lifecycle(clock, log);
+  const { fatal } = lifecycle;
   const isNew = await checkDataDir(settings, { clock, logger });
   // The settings for a first start would bootstrap a second cluster.
   if (isNew && fault !== undefined) {
@@ -158,11 +149,8 @@ async function serve(
   certs?.start({ member: running.member, tls });
   describeMember(log, running.member);
   let savePeersFile: (() => Promise<void>) | undefined;
-  const stop = (): Promise<void> => {
-    stopping ??= stopOnce();
-    return stopping;
-  };
-  const stopOnce = async (): Promise<void> => {
+  const stop = (): Promise<void> => lifecycle.stop(shutDown);
+  const shutDown = async (): Promise<void> => {
     notify.stopping("stopping");
     await listeners.close(stopGraceMs);
     limits?.stop();
@@ -186,14 +174,10 @@ async function serve(
   });
   // As in etcd, a removed member has not failed: its service manager must not restart it.
   running.removed.then(stop).then(() => process.exit(0), fatal);
-  void running.repairDue?.then(async (due) => {
-    dueRepair = due;
-    const timeout = new Promise<void>((resolve) => clock.after(repairStopMsMax, resolve));
-    await Promise.race([timeout, Promise.allSettled([listeners.close(0), running.stop()])]);
-    if (stopping === undefined) restartForRepair(due, log);
-  });
+  void running.repairDue?.then((due) =>
+    lifecycle.restart(due, () => Promise.allSettled([listeners.close(0), running.stop()])),
+  );
   const { member } = running;
-  let isReady = false;
   const readMachine = () => readMachineFacts(disks);
   const conditions = new MemberConditions({
     name: settings.name,
@@ -203,7 +187,7 @@ async function serve(
     probes,
     readMachine,
   });
-  const status = { member, tls, conditions, isReady: () => isReady };
+  const status = { member, tls, conditions, isReady: () => !lifecycle.isStarting() };
   reportStatus(status, { clock, notify });
   // The modules for /metrics are loaded while the member waits for its peers. If they were loaded on first use, an
   // upgrade could have replaced their files by then.
@@ -214,12 +198,12 @@ async function serve(
     await Promise.all([running.ready, prepared]);
   } catch (error) {
     // A member that is stopped while it waits for the others has not failed to start.
-    if (stopping === undefined && dueRepair === undefined) throw error;
+    if (lifecycle.isStarting()) throw error;
     return;
   }
   const rootPassword = environment.env[rootPasswordVariable] ?? "";
   if (rootPassword !== "") {
-    const isStopping = (): boolean => stopping !== undefined;
+    const isStopping = (): boolean => !lifecycle.isStarting();
     await requireLogins(member, rootPassword, { clock, logger, isStopping });
     // A stop may have interrupted `requireLogins`, and clients must not be served without authentication.
     if (isStopping()) return;
@@ -248,7 +232,7 @@ async function serve(
       logger.warn("cannot finish updating the URLs of moved members", { error: String(error) });
     });
   }
-  isReady = true;
+  lifecycle.served();
   notify.ready(statusLine(status));
   savePeersFile = maintainPeersFile(settings, { member, clock, logger });
   isAlive = () => member.status.isAlive;

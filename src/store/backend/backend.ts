@@ -180,10 +180,7 @@ export const buckets = [
   "meta",
 ] as const;
 
-/**
- * Upstream etcd's buckets plus one for the v2 store, which upstream keeps elsewhere. The order must not change, because
- * a bucket's position determines its key prefix on disk.
- */
+/** Upstream etcd's buckets plus one for the v2 store, which upstream keeps elsewhere. */
 export const storedBuckets = [...buckets, "v2store"] as const;
 
 export type Bucket = (typeof storedBuckets)[number];

@@ -9,7 +9,7 @@
 // Databases that neither pointer names were left by a crash.
 
 import { dirname } from "node:path";
-import { type Disk, type DiskFile, type Logger, markerNames } from "../../platform/base/index.ts";
+import { type Disk, type DiskFile, isDiskFull, type Logger, markerNames } from "../../platform/base/index.ts";
 import type { FilesSink } from "./backend.ts";
 import { BackendError } from "./backend-error.ts";
 import { isContent, isDatabaseFile, isLog, removeDatabaseFiles } from "./database-files.ts";
@@ -214,7 +214,7 @@ export class Databases {
     try {
       return { path, level: await this.#engine.open(path, options) };
     } catch (cause) {
-      const code = options.create ? "open" : "corrupt";
+      const code = options.create || isDiskFull(cause) ? "open" : "corrupt";
       const reason = describeCause(cause);
       throw new BackendError(code, `Cannot open the database at ${path}: ${reason}`, { cause });
     }

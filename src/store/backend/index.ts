@@ -3,7 +3,7 @@ export { BackendError, NewerFormatError } from "./backend-error.ts";
 export { isDamage } from "./damage.ts";
 export { findBackendGap, type InspectedBackend, inspectBackend } from "./inspect-backend.ts";
 export type { MigrationProgress } from "./migrate.ts";
-export { moveAside, removeAside } from "./move-aside.ts";
+export { listAsidePaths, moveAside } from "./move-aside.ts";
 export { openLevelBackend } from "./open-level.ts";
 export { type DatabaseRemains, emptyDatabase, readRemains } from "./salvage/database-remains.ts";
 export { type FoundRecord, findRecords, type SegmentRemains, valueStates } from "./salvage/segment-remains.ts";

@@ -1,4 +1,4 @@
-import { readdir, stat, statfs } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Level } from "level";
 import { type Clock, type Disk, isDiskFull } from "../../platform/base/index.ts";
@@ -163,7 +163,7 @@ export class LevelDatabase implements LevelPort {
 
   async #recover(bytes: number): Promise<boolean> {
     const { path, tuning, disk } = this.#options;
-    if ((await findFreeBytes(path)) < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
+    if ((await this.#options.disk.freeBytes(path)) < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
     this.#reopening ??= Promise.withResolvers<void>();
     let isStillFull = false;
     try {
@@ -206,11 +206,6 @@ export class LevelDatabase implements LevelPort {
     });
     this.#onLastIteratorClosed = undefined;
   }
-}
-
-export async function findFreeBytes(path: string): Promise<number> {
-  const { bavail, bsize } = await statfs(path);
-  return bavail * bsize;
 }
 
 async function directoryBytes(path: string): Promise<number> {

@@ -4,7 +4,7 @@ import type { Backend } from "./backend.ts";
 import { BackendError } from "./backend-error.ts";
 import { removeDatabaseFiles } from "./database-files.ts";
 import type { DatabasesOptions } from "./databases.ts";
-import { findFreeBytes, isDatabase, LevelDatabase } from "./level-database.ts";
+import { isDatabase, LevelDatabase } from "./level-database.ts";
 import type { LevelEngine } from "./level-port.ts";
 import { openBackend } from "./open-backend.ts";
 import { flushLogs } from "./recovery/flush-logs.ts";
@@ -40,7 +40,13 @@ const blockCacheBytes = 2 << 20;
 export async function openLevelBackend(options: LevelOptions): Promise<Backend> {
   const { path, clock } = options;
   try {
-    return await openBackend({ ...options, dir: path, engine: levelEngine(options), clock, freeBytes: findFreeBytes });
+    return await openBackend({
+      ...options,
+      dir: path,
+      engine: levelEngine(options),
+      clock,
+      freeBytes: (dir) => options.disk.freeBytes(dir),
+    });
   } catch (cause) {
     if (cause instanceof BackendError) throw cause;
     throw new BackendError("open", `Cannot open the backend at ${path}`, { cause });

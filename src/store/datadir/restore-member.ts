@@ -171,7 +171,7 @@ function initialPosition({ members }: FirstMembers) {
 }
 
 /** Writes the WAL and the snapshot; the parents of both directories must exist. */
-async function beginLog(
+export async function beginLog(
   dirs: { readonly wal: string; readonly snap: string },
   { clusterId, memberId, membership, place }: LogStart,
   { disk, clock, logger }: MemberTools,
@@ -212,9 +212,7 @@ export async function fillStore(
   logger.info("filling the store");
   const backend = await openLevelBackend({ path, disk });
   try {
-    await importStore({ ...from, backend, clock, logger });
-    await change(backend);
-    await backend.commit({ sync: true });
+    await importStore({ ...from, backend, clock, logger, change });
   } finally {
     await backend.close();
   }

@@ -26,7 +26,7 @@ export { initialMembers } from "./initial-members.ts";
 export { isLearnerReady } from "./learner-readiness.ts";
 export { descendFrom, encodeLineage, findLineage, type Lineage, lineageKey } from "./lineage.ts";
 export { computeClusterId, computeMemberId, type Sha1 } from "./member-id.ts";
-export { decodeMembers, encodeMembers, MembershipFormatError } from "./member-json.ts";
+export { decodeMember, decodeMembers, encodeMembers, MembershipFormatError } from "./member-json.ts";
 export type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";
 export { loadMembership, MembershipStore, type WriteListener } from "./membership-store.ts";
 export { checkOwnVersion } from "./own-version.ts";

@@ -23,6 +23,11 @@ export interface StoreImport {
   readonly leftOut?: readonly Bucket[];
   /** The backend to fill, which must be empty. */
   readonly backend: Backend;
+  /**
+   * Makes further changes that no log entry repeats. The position is recorded after them, so a backend that loses its
+   * last batch is seen to be incomplete.
+   */
+  change?(backend: Backend): Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -48,6 +53,7 @@ export async function importStore(parts: StoreImport): Promise<void> {
     else if (name === "v2store") await importV2(parts, { meta, writer });
     else for await (const pairs of file.pairs(name)) await writer.copy(name, pairs);
   }
+  await parts.change?.(backend);
   backend.setConsistentIndex({ index: metadata.index, term: metadata.term });
   await backend.commit({ sync: true });
 }

@@ -1,6 +1,8 @@
 import { type Entry, EntryType } from "../../raft/index.ts";
 import { decodeEntry, type etcdserverpb } from "../../wire/protobuf/index.ts";
 
+const v2KeyPrefix = "/1/";
+
 /** The request in a log entry. Requests to the v2 store come in several forms. */
 export type LogRequest =
   | {
@@ -24,4 +26,10 @@ export function decodeLogRequest({ type, data }: Entry): LogRequest | undefined 
   if (v2BesideRange === undefined) return content;
   const { id = 0n } = header ?? {};
   return { kind: "v2", request: { ...v2BesideRange, id }, isBesideRange: true };
+}
+
+/** The offline `migrate` may have copied such a key into the v3 key space, which no replay of the log repeats. */
+export function writesV2Key(entry: Entry): boolean {
+  const decoded = entry.data.includes(v2KeyPrefix) ? decodeLogRequest(entry) : undefined;
+  return decoded?.kind === "v2" && decoded.request.path.startsWith(v2KeyPrefix);
 }

@@ -1,8 +1,10 @@
 // This file handles a WAL that is too damaged to open. Its files are renamed individually, because their directories
 // may be mount points.
-import type { Clock, Disk } from "../../platform/base/index.ts";
+import { type Clock, type Disk, isUnreadable } from "../../platform/base/index.ts";
 import { type RecordView, recordTypes } from "./frame.ts";
-import { listSegments, walkSegments } from "./segments.ts";
+import { sectorBytes } from "./limits.ts";
+import { SegmentScan } from "./segment-scan.ts";
+import { listSegments } from "./segments.ts";
 
 const suffix = ".damaged";
 
@@ -21,17 +23,23 @@ export async function salvageMetadata(
     const visit = ({ type, bytes, dataStart, dataEnd }: RecordView): undefined => {
       if (type === recordTypes.metadata) metadata ??= Buffer.from(bytes.subarray(dataStart, dataEnd));
     };
-    await walkSegments(disk, { segments: [segment], clock, visit });
+    try {
+      const file = await disk.open(segment.path, "existing");
+      const firstSector = { read: file.read.bind(file), size: async () => sectorBytes, close: () => file.close() };
+      await new SegmentScan(firstSector, { clock, crc: undefined, visit }).run().finally(firstSector.close);
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+    }
     if (metadata !== undefined) return metadata;
   }
   return undefined;
 }
 
-/** Renames all segments and snapshot files, durably. A file that an interrupted attempt has renamed is kept. */
+/** Renames all segments and snapshot files, durably. It can be repeated after a crash. */
 export async function moveLogAside(disk: Disk, { wal, snap }: LogDirs): Promise<void> {
   for (const dir of [wal, snap]) {
     for (const path of await listFiles(disk, dir, /\.(wal|snap)$/)) {
-      await ((await disk.exists(path + suffix)) ? disk.remove(path) : disk.rename(path, path + suffix));
+      await disk.rename(path, path + suffix);
     }
     await disk.syncDirectory(dir);
   }
@@ -41,6 +49,7 @@ export async function moveLogAside(disk: Disk, { wal, snap }: LogDirs): Promise<
 export async function removeLogAside(disk: Disk, { wal, snap }: LogDirs): Promise<void> {
   for (const dir of [wal, snap]) {
     for (const path of await listFiles(disk, dir, /\.(wal|snap)\.damaged$/)) await disk.remove(path);
+    await disk.syncDirectory(dir);
   }
 }
 

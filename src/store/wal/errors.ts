@@ -25,7 +25,6 @@ export type CorruptionCode =
   | "index-gap"
   | "term-regression"
   | "commit-beyond-log"
-  | "synced-tail-lost"
   | "segment-missing"
   | "segment-name-bad"
   | "snapshot-mark-missing"

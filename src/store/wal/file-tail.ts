@@ -40,7 +40,9 @@ export async function lastNonZero(file: ReadOnlyFile, region: Region): Promise<n
   let last: number | undefined;
   await findInSlices(file, { ...region, overlap: 0 }, (slice, offset) => {
     if (zeros.compare(slice, 0, slice.length, 0, slice.length) === 0) return undefined;
-    last = offset + slice.findLastIndex((byte) => byte !== 0);
+    let end = slice.length;
+    while (end > sectorBytes && zeros.compare(slice, end - sectorBytes, end, 0, sectorBytes) === 0) end -= sectorBytes;
+    last = offset + slice.subarray(0, end).findLastIndex((byte) => byte !== 0);
     return undefined;
   });
   return last;

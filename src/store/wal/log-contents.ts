@@ -4,7 +4,7 @@ import { type Entry, emptyHardState, type HardState } from "../../raft/index.ts"
 import { type RecordView, recordTypes } from "./frame.ts";
 import { readEntry, readHardState, readSnapshotMark } from "./messages.ts";
 import type { RecordFault } from "./segment-scan.ts";
-import type { SnapshotMark } from "./snapshot-mark.ts";
+import { isRestoreVote, type SnapshotMark } from "./snapshot-mark.ts";
 
 export interface LogStart {
   readonly index: number;
@@ -24,6 +24,8 @@ export class LogContents {
    * this start.
    */
   replacedBy: SnapshotMark | undefined;
+  /** The index of the snapshot that a restore took, if its vote was read. */
+  restoredIndex = 0;
   /** Index of the last entry or mark read: the last one that raft appended. */
   lastIndex: number;
   /** Term of the entry at the start's index, if it was still in the WAL. */
@@ -115,6 +117,7 @@ export class LogContents {
       };
     }
     this.hardState = state;
+    if (isRestoreVote(state)) this.restoredIndex = state.commit;
     return undefined;
   }
 

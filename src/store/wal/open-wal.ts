@@ -7,17 +7,19 @@ import { segmentBytesDefault } from "./limits.ts";
 import { checkContents, type ReadWalOptions, readLog, type WalScan } from "./read-wal.ts";
 import { RecordEncoder } from "./record-encoder.ts";
 import { spareNames } from "./segment-name.ts";
-import { corruption } from "./segments.ts";
-import { checkTail, type TailRepair, truncateTail } from "./tail-repair.ts";
+import { checkTail, type TailDamage, type TailRepair, truncateTail } from "./tail-repair.ts";
 import { Wal, type WalOptions } from "./wal.ts";
 import { encodeSegmentHead, type LogPosition } from "./write-batch.ts";
 
 export interface OpenWalOptions extends WalOptions, ReadWalOptions {
-  /**
-   * The entries up to this index are known to have been synced. If this is set, only a torn tail is repaired. Other
-   * damage is an error, because the damaged record may have been acknowledged.
-   */
-  readonly syncedIndex?: number | undefined;
+  /** The result of `inspectWal` for the same start, which saves reading the WAL again. */
+  readonly inspected?: InspectedWal | undefined;
+}
+
+export interface InspectedWal extends WalScan {
+  readonly metadata: Buffer;
+  /** What opening the WAL would cut off. */
+  readonly tail: TailDamage | undefined;
 }
 
 export interface OpenedWal {
@@ -36,6 +38,15 @@ async function removeSpares(disk: Disk, dir: string): Promise<void> {
     if (spareNames.includes(name)) await disk.remove(`${dir}/${name}`);
 }
 
+/** Reads what `openWal` would find, and changes nothing. It throws the same errors. */
+export async function inspectWal(disk: Disk, options: ReadWalOptions): Promise<InspectedWal> {
+  const reading = await readLog(disk, options);
+  const { contents, end, segments } = reading;
+  const { path } = segments.at(-1)!;
+  const tail = await checkTail(disk, { path, end, hasHead: contents.segmentHasHead, clock: options.clock });
+  return { ...reading, tail, metadata: checkContents(reading) };
+}
+
 /**
  * Opens the WAL in `dir` after the snapshot `start`.
  * @throws {WalCorruptionError} If it is damaged anywhere but at its tail. Then nothing on disk has changed.
@@ -43,19 +54,11 @@ async function removeSpares(disk: Disk, dir: string): Promise<void> {
  */
 export async function openWal(disk: Disk, options: OpenWalOptions): Promise<OpenedWal> {
   const { dir, clock, segmentBytes = segmentBytesDefault } = options;
-  const reading = await readLog(disk, options);
-  const { contents, end, segments } = reading;
+  const reading = options.inspected ?? (await inspectWal(disk, options));
+  const { contents, end, segments, metadata, tail } = reading;
   const { path } = segments.at(-1)!;
   const hasHead = contents.segmentHasHead;
-  const damage = await checkTail(disk, { path, end, hasHead, clock });
-  const metadata = checkContents(reading);
-  const { syncedIndex } = options;
-  const lastIndex = contents.start.index + contents.entries.length;
-  if (syncedIndex !== undefined && (damage?.cause === "damaged" || lastIndex < syncedIndex)) {
-    const found = damage?.reason ?? `entries up to ${lastIndex} of ${syncedIndex}`;
-    throw corruption(path, end.offset, { code: "synced-tail-lost", expected: "all synced records", found });
-  }
-  const repaired = damage === undefined ? undefined : await truncateTail(disk, damage, clock);
+  const repaired = tail === undefined ? undefined : await truncateTail(disk, tail, clock);
   await removeSpares(disk, dir);
   // A killed process may not have synced the directory entries of the last segment and of the WAL directory.
   await disk.syncDirectory(dir);

@@ -1,5 +1,5 @@
-// Finds what a damaged WAL adds to a backend. A gap is harmless if later records supersede it: a hard state replaces all
-// earlier ones, and an entry replaces all entries from its index on.
+// Finds what a damaged WAL adds to a backend. A gap is harmless if later records supersede it: a hard state replaces
+// all earlier ones, and an entry replaces all entries from its index on.
 import type { Clock, Disk } from "../../platform/base/index.ts";
 import { type Entry, emptyHardState, type HardState } from "../../raft/index.ts";
 import { type RecordView, recordTypes } from "./frame.ts";

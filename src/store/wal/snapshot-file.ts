@@ -10,6 +10,7 @@ import {
   type Clock,
   crc32c,
   type Disk,
+  isUnreadable,
   type Logger,
   type ReadOnlyDisk,
   writeFile,
@@ -33,6 +34,8 @@ interface SnapshotFilesOptions {
   readonly dir: string;
   readonly clock: Clock;
   readonly logger?: Logger;
+  /** A damaged file is skipped, and not renamed. */
+  readonly isReadOnly?: boolean;
 }
 
 interface SnapshotName {
@@ -95,12 +98,23 @@ export class SnapshotFiles {
     return undefined;
   }
 
+  /** Renames the damaged files after a snapshot that was chosen with `isReadOnly`. */
+  async setAsideDamaged(afterIndex: number): Promise<void> {
+    for (const { name, index } of await this.#list()) {
+      if (index <= afterIndex) continue;
+      await this.#loadOrSetAside(name).catch((error: unknown) => {
+        // The start does not need the file, and the scrubber will report it.
+        if (!isUnreadable(error)) throw error;
+      });
+    }
+  }
+
   async #loadOrSetAside(name: string): Promise<Snapshot | undefined> {
     try {
       return await this.#load(name);
     } catch (error) {
       if (!(error instanceof WalCorruptionError)) throw error;
-      await this.#setAside(name, error);
+      if (!this.#options.isReadOnly) await this.#setAside(name, error);
       return undefined;
     }
   }
@@ -118,9 +132,9 @@ export class SnapshotFiles {
     });
   }
 
-  /** Index of the newest snapshot by file name; undefined if there are none. */
-  async newestIndex(): Promise<number | undefined> {
-    return (await this.#list())[0]?.index;
+  /** Index of the newest snapshot by file name, or of the newest in one term; undefined if there are none. */
+  async newestIndex(inTerm?: number): Promise<number | undefined> {
+    return (await this.#list()).find(({ term }) => term === (inTerm ?? term))?.index;
   }
 
   /** Reads one file by its snapshot's term and index. @throws {WalCorruptionError} */

@@ -49,7 +49,7 @@ interface Tail {
 }
 
 /** What to cut off after a segment's last usable record. */
-type TailDamage = Omit<TailRepair, "copy">;
+export type TailDamage = Omit<TailRepair, "copy">;
 
 /**
  * Returns the offset of something that looks like a record after the broken one. It searches from `recordEnd` if that

@@ -6,17 +6,13 @@ import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import type { Cluster } from "../../support/cluster/cluster.ts";
-import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { put, putRejection } from "../../support/cluster/requests.ts";
 import { damageBackend, divergeBackend, flipBit, listFiles } from "../../support/data-faults.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { appliance, awaitCondition, awaitRepairs, withData } from "./repairs.ts";
+import { appendGarbage, appliance, awaitAlarm, awaitCondition, awaitRepairs, shortenLog, withData } from "./repairs.ts";
 
 const three = [appliance, appliance, appliance];
-
-const awaitAlarm = (member: ClusterMember) =>
-  eventually("the alarm is raised", async () => (await member.get("/health"))?.body.includes("CORRUPT"));
 
 function assertNothingReplaced({ members }: Cluster): void {
   for (const { dataDir } of members) assert.deepEqual(listFiles(dataDir, ".damaged"), []);
@@ -105,6 +101,7 @@ test("beside a member of upstream etcd, damage is reported and left to the opera
     await awaitCondition(m1, ({ detail }) => /not all members support/.test(detail));
     await put(m2, ["more", "1"]);
     await damageLog(m2);
+    appendGarbage(m2);
     m2.start();
     assert.equal((await m2.exited).code, 1);
     assertNothingReplaced(cluster);
@@ -117,6 +114,7 @@ test("with users, a member is repaired over peer TLS, even if its WAL has lost i
   await withData(
     three.map((one) => ({ ...one, tls })),
     async (_, [m1]) => {
+      await shortenLog(m1);
       await enableUsers(m1);
       damageBackend(m1.dataDir);
       await awaitRepairs(m1, 1);
@@ -129,6 +127,7 @@ test("with users, a member is repaired over peer TLS, even if its WAL has lost i
 
 test("with users and without peer certificates, a damaged member does not give up its data", async () => {
   await withData(three, async (cluster, [m1]) => {
+    await shortenLog(m1);
     await enableUsers(m1);
     damageBackend(m1.dataDir);
     await awaitCondition(m1, ({ detail, remedy }) => /peer certificates/.test(detail) && /--replace m1/.test(remedy));

@@ -1,16 +1,13 @@
 // Goal: members find faults in their data and repair them, while the others accept writes.
 import assert from "node:assert/strict";
-import { cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { cpSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { stableElections } from "../../support/cluster/cluster.ts";
-import { eventually } from "../../support/cluster/eventually.ts";
 import { agreement } from "../../support/cluster/observe.ts";
-import { get, put, putRejection } from "../../support/cluster/requests.ts";
+import { get, put } from "../../support/cluster/requests.ts";
 import { damageBackend, divergeBackend, flipBit, listFiles, overwrite } from "../../support/data-faults.ts";
-import { appliance, awaitCondition, awaitRepairs, withData } from "./repairs.ts";
-
-const lastSegment = ({ dataDir }: { dataDir: string }): string => listFiles(dataDir, ".wal").at(-1)!;
+import { appliance, awaitCondition, awaitRepairs, lastSegment, withData } from "./repairs.ts";
 
 test("each kind of fault is repaired without an operator", async (t) => {
   await withData([appliance, appliance, appliance], async (cluster, [m1, m2, m3]) => {
@@ -43,16 +40,16 @@ test("each kind of fault is repaired without an operator", async (t) => {
       assert.doesNotMatch(m2.log, /restarting to repair|rebuilt the WAL/);
     });
 
-    await t.test("a zeroed sector in the WAL, but only once the member with the other copy is back", async () => {
+    await t.test("a zeroed end of the WAL, but only once the member with the other copy is back", async () => {
       await m1.stop();
       await put(m2, ["on two members", "acknowledged".repeat(200)]);
       await get(m3, "on two members");
       await m3.stop();
       await m2.stop();
-      overwrite(lastSegment(m3), readFileSync(lastSegment(m3)).indexOf("acknowledged"), Buffer.alloc(1024));
+      overwrite(lastSegment(m3), readFileSync(lastSegment(m3)).indexOf("acknowledged"), Buffer.alloc(8192));
       m1.start();
       m3.start();
-      await awaitCondition(m3, ({ detail, remedy }) => /waits for a leader/.test(detail) && remedy !== "");
+      await awaitCondition(m3, ({ detail, remedy }) => /waits for m2/.test(detail) && remedy !== "");
       assert.equal((await m3.get("/health"))?.status, 503);
       assert.deepEqual(listFiles(m3.dataDir, ".damaged"), []);
       m2.start();
@@ -93,21 +90,6 @@ test("each kind of fault is repaired without an operator", async (t) => {
       },
     );
     await agreement(cluster.members);
-  });
-});
-
-test("a single member with a damaged backend changes nothing, raises the alarm and names the restore", async () => {
-  await withData([appliance], async (_, [m1]) => {
-    damageBackend(m1.dataDir);
-    await awaitCondition(m1, ({ state, remedy }) => state === "damaged" && remedy.endsWith("etcdctl restore --latest"));
-    await eventually("the alarm is raised", async () => (await m1.get("/health"))?.body.includes("CORRUPT"));
-    assert.match((await putRejection(m1, "more")).details, /corrupt cluster/);
-    assert.ok(!existsSync(join(m1.dataDir, "member/store.damaged")));
-    await m1.stop();
-    const from = m1.logEnd;
-    m1.start();
-    assert.equal((await m1.exited).code, 1);
-    assert.match(m1.log.slice(from), /etcdctl restore --latest/);
   });
 });
 

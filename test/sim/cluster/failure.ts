@@ -8,3 +8,9 @@ export class SimulationFailure extends Error {
     this.check = check;
   }
 }
+
+export function asFailure(error: unknown): SimulationFailure {
+  if (error instanceof SimulationFailure) return error;
+  const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  return new SimulationFailure("no unexpected errors", detail);
+}

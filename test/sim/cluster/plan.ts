@@ -7,7 +7,7 @@ import type { StoreProfile } from "../world/machine-disks.ts";
 
 /** The parameters of a run, determined by its seed before it begins. */
 export interface Plan {
-  readonly memberCount: 3 | 5;
+  readonly memberCount: number;
   /** Messages are encoded as on a real network. */
   readonly encodes: boolean;
   /** Maximum drift of clocks. */

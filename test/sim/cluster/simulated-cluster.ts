@@ -9,7 +9,7 @@ import { AccountClient } from "./account-client.ts";
 import { accountsOf } from "./accounts-of.ts";
 import { Client } from "./client.ts";
 import { DataDamager } from "./data-damager.ts";
-import { SimulationFailure } from "./failure.ts";
+import { asFailure, SimulationFailure } from "./failure.ts";
 import { FinalChecks } from "./final-checks.ts";
 import { hashOf } from "./hash-of.ts";
 import { HistoryRecorder } from "./history-recorder.ts";
@@ -338,12 +338,6 @@ export class SimulatedCluster {
     this.#failure = failure;
     this.#trace.add(`FAILED ${failure.message}`);
   }
-}
-
-function asFailure(error: unknown): SimulationFailure {
-  if (error instanceof SimulationFailure) return error;
-  const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  return new SimulationFailure("no unexpected errors", detail);
 }
 
 function busyFor(events: number): SimulationFailure {

@@ -1,11 +1,12 @@
-import type { Clock, Random } from "../../../src/platform/base/index.ts";
+import { type Clock, type Random, withReadRetries } from "../../../src/platform/base/index.ts";
 import {
   type CrashOptions,
   type DiskOperation,
   type InjectedDiskFault,
   MemoryDisk,
 } from "../../../src/platform/base/testing/memory-disk.ts";
-import { openSimulatedBackend } from "../../../src/store/backend/testing/simulated-backend.ts";
+import { openBackend } from "../../../src/store/backend/open-backend.ts";
+import { simulatedEngine } from "../../../src/store/backend/testing/simulated-level.ts";
 import { between, chance, pick } from "./dice.ts";
 import type { Life } from "./life.ts";
 
@@ -42,6 +43,9 @@ export interface StoreProfile {
 export class MachineDisks {
   /** See `MemoryDiskOptions`. */
   blockBytes = 1;
+  preallocatedBytesMax = Number.POSITIVE_INFINITY;
+  /** Reads of matching files fail, although their bytes are intact. */
+  readErrors: { readonly files: RegExp; readonly perMille: number; readonly code: string } | undefined;
   readonly #random: Random;
   readonly #profile: StoreProfile;
   readonly #beginsStoreLog: () => void;
@@ -77,14 +81,19 @@ export class MachineDisks {
   }
 
   /** Gives the disks to a new process. */
-  mount(life: Life, clock: Clock, storeDir: string) {
+  mount(life: Life, clock: Clock) {
     this.#life = life;
     this.#configure();
-    const disk = this.#files;
     const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
     const backgroundTurn = () => life.sleep(between(this.#random, [0, backgroundDelayMsMax]));
-    const options = { disk, dir: storeDir, clock, writeBufferBytes, backgroundTurn };
-    return { disk, openBackend: () => openSimulatedBackend(options) };
+    // LevelDB does not retry its reads.
+    const engine = simulatedEngine({ disk: this.#files, writeBufferBytes, backgroundTurn });
+    const disk = withReadRetries(this.#files, clock);
+    const options = { disk, engine, segmentBytes: 4 * writeBufferBytes };
+    return {
+      disk,
+      openBackend: (dir: string, waitsWith?: Clock) => openBackend({ ...options, dir, clock: waitsWith }),
+    };
   }
 
   /** The process has exited; some of its operations in progress were executed. */
@@ -111,7 +120,13 @@ export class MachineDisks {
 
   #configure(): void {
     const { capacityBytes } = this.#conditions;
-    this.#files.configure({ capacityBytes, blockBytes: this.blockBytes, onOperation: (one) => this.#perform(one) });
+    const { blockBytes, preallocatedBytesMax } = this;
+    this.#files.configure({
+      capacityBytes,
+      blockBytes,
+      preallocatedBytesMax,
+      onOperation: (one) => this.#perform(one),
+    });
   }
 
   #perform({ kind, path }: DiskOperation): Promise<InjectedDiskFault> {
@@ -126,7 +141,9 @@ export class MachineDisks {
         this.#pending.delete(settle);
         const fails = this.#failNext && (kind === "sync" || kind === "writeDurable");
         if (fails) this.#failNext = false;
-        resolve(fails ? "EIO" : undefined);
+        const errors = kind === "read" || kind === "readFile" ? this.readErrors : undefined;
+        if (errors?.files.test(path) && chance(this.#random, errors.perMille)) resolve(errors.code);
+        else resolve(fails ? "EIO" : undefined);
       });
     });
   }

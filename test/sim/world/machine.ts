@@ -1,7 +1,14 @@
 import { createHash } from "node:crypto";
-import type { LogFields, Logger, LogLevel, Random } from "../../../src/platform/base/index.ts";
+import {
+  type DataCondition,
+  isUnreadable,
+  type LogFields,
+  type Logger,
+  type LogLevel,
+  type Random,
+} from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { Metrics } from "../../../src/platform/host/index.ts";
+import { Metrics, RequestedRecovery } from "../../../src/platform/host/index.ts";
 import {
   type DataFault,
   isStoreDamage,
@@ -81,6 +88,7 @@ export class Machine {
   #state: State = { kind: "off" };
   #id: bigint | undefined;
   #hasRun = false;
+  #repair: Repair | undefined;
   /** The last process whose start was delayed by a repair. */
   #repairing: Life | undefined;
   /** A disk failure was injected, so the member may exit. */
@@ -130,11 +138,21 @@ export class Machine {
 
   /** Whether a read may fail with this error. */
   explains(error: unknown): boolean {
-    return this.isDamaged && isStoreDamage(error);
+    return this.isDamaged && (isStoreDamage(error) || isUnreadable(error));
   }
 
   get isRepairing(): boolean {
     return this.#state.kind === "starting" && this.#state.life === this.#repairing;
+  }
+
+  /** What it reports to other members while `isRepairing`. */
+  get position(): Repair["position"] {
+    return this.#repair?.position;
+  }
+
+  /** What its status line says about its data, if it has one. */
+  get condition(): DataCondition | undefined {
+    return this.isRepairing || this.running !== undefined ? this.#repair?.condition : undefined;
   }
 
   switchOn(fault?: DataFault): void {
@@ -218,23 +236,24 @@ export class Machine {
     const { loop, trace, network, snapshotCutPerMille, snapshotStalls, count } = this.#deps;
     const random = new SeededRandom(this.#random.below(1 << 30));
     const clock = new MachineClock({ loop, life, random }, this.#clockFaults);
-    const { disk, openBackend } = this.disks.mount(life, clock, dirs.store);
+    const { disk, openBackend } = this.disks.mount(life, clock);
     const repair = this.#deps.repairsData
-      ? await this.#openRepair(life, { clock, disk, openBackend, fault })
+      ? this.#openRepair(life, { clock, disk, openOffline: openBackend, fault })
       : undefined;
-    const backend = await (repair?.openBackend() ?? openBackend());
+    this.#repair = repair;
+    const request = new RequestedRecovery("/data", { clock, disk, logger: this.#logger() });
     const metrics = new Metrics();
     this.cleanScrubsAtMs = [];
     metrics.etcd.etcd_server_data_checks_total.labels("scrub").inc = () => {
       if (repair?.condition.state === "intact") this.cleanScrubsAtMs.push(loop.nowMs);
     };
     const running: RunningMember = await startMember(
-      this.#options,
+      { ...this.#options, recovery: { request, peerUrls: [] } },
       {
         clock,
         random,
         disk,
-        backend,
+        openBackend: () => openBackend(dirs.store, clock),
         logger: this.#logger(),
         metrics,
         ...(repair && { repair }),
@@ -294,8 +313,8 @@ export class Machine {
     this.#deps.started(this, state);
   }
 
-  #openRepair(life: Life, deps: Pick<Repair["deps"], "clock" | "disk" | "openBackend" | "fault">): Promise<Repair> {
-    return Repair.open({
+  #openRepair(life: Life, deps: Pick<Repair["deps"], "clock" | "disk" | "openOffline" | "fault">): Repair {
+    return new Repair({
       ...deps,
       name: this.name,
       dirs,
@@ -329,7 +348,7 @@ export class Machine {
       return;
     }
     const isFull = this.disks.conditions.capacityBytes < Number.POSITIVE_INFINITY;
-    const isExplained = this.#mayFail || (isFull && this.#state.kind === "starting");
+    const isExplained = this.#mayFail || this.explains(error) || (isFull && this.#state.kind === "starting");
     this.crash("process");
     if (!isExplained) {
       failed(this, error);

@@ -1,5 +1,6 @@
 import { EtcdError } from "../../../src/platform/base/index.ts";
 import type { RepairSources } from "../../../src/server/core/index.ts";
+import type { DataPosition } from "../../../src/server/peer/index.ts";
 import type { Life } from "./life.ts";
 import type { Network } from "./network.ts";
 import { unlessDead } from "./simulated-transport.ts";
@@ -7,6 +8,7 @@ import { unlessDead } from "./simulated-transport.ts";
 interface Machine {
   readonly id: bigint | undefined;
   readonly isRepairing: boolean;
+  readonly position: DataPosition | undefined;
 }
 
 interface SourcesDeps {
@@ -42,6 +44,15 @@ export function simulatedSources({ own, life, network, findMachine }: SourcesDep
         return "silent" as const;
       });
       return (await cross(other.id)) ? report : "silent";
+    },
+    async locate({ id, peerUrls: [url] }) {
+      const other = findMachine(url!);
+      const isCut = network.isCut(own.id ?? 0n, id) || network.isCut(id, own.id ?? 0n);
+      await life.sleep(isCut ? timeoutMs : 1);
+      if (isCut || other === undefined) return "silent";
+      const position = other.isRepairing ? other.position : network.endpoint(id)?.handler.reportPosition?.(caller);
+      await life.sleep(1);
+      return position ?? "silent";
     },
     async *fetch(_own, { id }) {
       const endpoint = (await cross(id)) ? network.endpoint(id) : undefined;

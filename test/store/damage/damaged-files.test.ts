@@ -20,7 +20,7 @@ import {
 } from "./prepared-directory.ts";
 import { reads } from "./reads.ts";
 
-type Outcome = "all data" | "some errors" | "no start";
+type Outcome = "all data" | "repaired" | "some errors" | "no start";
 
 const rounds = byTier({ gate: 1, full: 2 });
 const cases = byTier<readonly (readonly [FileKind, DamageKind])[]>({
@@ -49,9 +49,9 @@ async function startAndRead(dataDir: string, random: Random): Promise<Outcome> {
   const member = await MemberProcess.spawn(dataDir, memberFlags);
   const client = new EtcdClient(member.endpoint);
   try {
-    const failure = await member.ready().catch((error: Error) => error);
-    if (failure !== undefined) {
-      if (member.isRunning) throw failure;
+    // A member with damaged values serves reads, but is not healthy.
+    if (!(await member.log.shows(/ready to serve client requests/, { from: 0, isOver: () => !member.isRunning }))) {
+      assert.ok(!member.isRunning, member.log.tail);
       assert.deepEqual(await member.exited, { code: 1, signal: null }, member.log.tail);
       assert.match(member.log.tail, /"level":"fatal"/);
       return "no start";
@@ -67,7 +67,7 @@ async function startAndRead(dataDir: string, random: Random): Promise<Outcome> {
       assert.equal(wrong.length, 0, `${name} returned wrong data for ${wrong.join(", ")}\n${member.log.tail}`);
       if (found.size < expected.size) outcome = "some errors";
     }
-    return outcome;
+    return outcome === "all data" && member.log.text.includes("repaired the member's data") ? "repaired" : outcome;
   } finally {
     client.close();
     await member.kill();
@@ -81,7 +81,7 @@ for (const [place, [file, kind]] of cases.entries()) {
       const dataDir = join(parent, `case-${place}-${round}`);
       t.diagnostic(`TEST_SEED=${testSeed}: ${damage(prepared.copyTo(dataDir, file), { kind, random })}`);
       const outcome = await startAndRead(dataDir, random);
-      // The reads need every byte of the segments, and there is no other copy.
+      // The reads need every byte of the segments, so the damage cannot go unnoticed.
       if (file.endsWith("segment")) assert.notEqual(outcome, "all data");
       // What the member did about the damage must not mislead its next start.
       const next = outcome === "all data" ? [] : [await startAndRead(dataDir, random)];

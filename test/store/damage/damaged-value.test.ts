@@ -19,7 +19,7 @@ function flipBitInValue({ dataDir }: ClusterMember): void {
   writeFileSync(paths[0]!, bytes);
 }
 
-test("a member returns an error for a damaged value, and then fetches the backend of another one", async () => {
+test("a member returns an error for a damaged value, and then rebuilds its backend", async () => {
   const members = [1, 2, 3].map(() => ({ kind: "appliance" }) as const);
   await Cluster.with({ members, args: ["--snapshot-count", "20"] }, async (cluster) => {
     const [damaged, , leader] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
@@ -38,7 +38,7 @@ test("a member returns an error for a damaged value, and then fetches the backen
     await damaged.ready();
     await assert.rejects(get(damaged, "damaged"), /Range: code/);
     await put(leader, ["while it was away", "written"]);
-    await damaged.logShows(/rebuilt the backend from another member/, from);
+    await damaged.logShows(/rebuilt the backend from the WAL/, from);
     await damaged.ready();
     assert.equal(await eventually("it serves", () => get(damaged, "damaged")), value);
     assert.equal(await get(damaged, "while it was away"), "written");

@@ -13,6 +13,8 @@ const random = new SeededRandom(seed);
 console.log(`# TEST_SEED=${seed}`);
 
 const writes = 40;
+/** test/server/repair has the cases with automatic repair. */
+const manual = ["--auto-repair=false"];
 const snapshotArgs = ["--snapshot-count", "10"];
 
 /** Its store has none of the writes: they are only in the WAL. */
@@ -83,11 +85,11 @@ const tailDamages: readonly (readonly [string, (path: string, record: LogRecord)
 
 for (const [what, damage] of tailDamages) {
   for (const repetition of [1, 2]) {
-    test(`a WAL ${what} is repaired: only that write is lost (${repetition})`, async () => {
+    test(`a WAL ${what} is cut off without automatic repair: only that write is lost (${repetition})`, async () => {
       const dataDir = copyOf(storeBehind, `tail-${what.slice(0, 3)}-${repetition}`);
       const { path, lastEntry } = await withEntryLast(dataDir);
       await damage(path, lastEntry);
-      const { found, log } = await restartTwice(dataDir);
+      const { found, log } = await restartTwice(dataDir, manual);
       checkFound(found, storeBehind, "lost");
       checkRepairLogged(log, path, lastEntry.offset);
     });
@@ -96,7 +98,7 @@ for (const [what, damage] of tailDamages) {
       const dataDir = copyOf(storeAhead, `tail-${what.slice(0, 3)}-${repetition}`);
       const { path, lastEntry } = await withEntryLast(dataDir);
       await damage(path, lastEntry);
-      const { found, log } = await restartTwice(dataDir);
+      const { found, log } = await restartTwice(dataDir, manual);
       checkFound(found, storeAhead, "kept");
       checkRepairLogged(log, path, lastEntry.offset);
     });
@@ -127,7 +129,7 @@ test("a WAL with a flipped bit before its end is rejected with file and offset, 
   const record = records[between(3, records.length - 2)]!;
   await flipBit(path, between(record.offset, record.end));
   const before = await digestOfLog(dataDir);
-  const rejection = await rejectionOf(dataDir);
+  const rejection = await rejectionOf(dataDir, manual);
   assert.ok(rejection.startsWith(`Cannot read ${path} at byte ${record.offset} (`), rejection);
   assert.deepEqual(await digestOfLog(dataDir), before);
 });
@@ -141,7 +143,7 @@ test("a WAL with missing bytes before its end is rejected with file and offset, 
   const from = between(record.offset + 1, record.end);
   await writeFile(path, Buffer.concat([bytes.subarray(0, from), bytes.subarray(record.end)]));
   const before = await digestOfLog(dataDir);
-  const rejection = await rejectionOf(dataDir);
+  const rejection = await rejectionOf(dataDir, manual);
   assert.ok(rejection.startsWith(`Cannot read ${path} at byte ${record.offset} (`), rejection);
   assert.deepEqual(await digestOfLog(dataDir), before);
 });
@@ -154,10 +156,10 @@ test("a WAL whose earlier segment is damaged or missing is rejected", async () =
     assert.ok(second !== undefined, "66 MB take two segments");
     const record = (await recordsOf(first!)).at(-1)!;
     await flipBit(first!, between(record.offset, record.end));
-    const damaged = await rejectionOf(stopped.dataDir);
+    const damaged = await rejectionOf(stopped.dataDir, manual);
     assert.ok(damaged.startsWith(`Cannot read ${first} at byte ${record.offset} (`), damaged);
     await rm(first!);
-    const missing = await rejectionOf(stopped.dataDir);
+    const missing = await rejectionOf(stopped.dataDir, manual);
     assert.match(missing, new RegExp(`^Cannot read .*${basename(second)} .*segment-missing`));
   } finally {
     await stopped.remove();
@@ -171,13 +173,14 @@ test("a lost store is rebuilt from a complete WAL", async () => {
   checkFound(found, storeAhead, "kept");
 });
 
-test("a lost store is rejected when the WAL begins at a snapshot", async () => {
+test("a lost store is rejected when the WAL is damaged before its snapshot", async () => {
   const dataDir = copyOf(withSnapshots, "no-store");
   const store = join(dataDir, "member", "store");
   await rm(store, { recursive: true });
+  const [path] = await segmentsOf(dataDir);
+  await flipBit(path!, (await readFile(path!)).indexOf("value 0"));
   for (let start = 0; start < 2; start++) {
-    const rejection = await rejectionOf(dataDir, snapshotArgs);
-    assert.match(rejection, new RegExp(`^Cannot start: the backend at ${store} is at index 0,`));
+    assert.match(await rejectionOf(dataDir, snapshotArgs), new RegExp(`the backend at ${store} is at index 0`));
   }
 });
 
@@ -215,7 +218,7 @@ test("a snapshot file of another cluster is rejected", async () => {
   const data = raftpb.Snapshot.encode(raftpb.Snapshot.create({ ...snapshot, metadata }));
   const crc = crc32c(0, data, 0, data.length);
   await writeFile(path, snappb.Snapshot.encode(snappb.Snapshot.create({ crc, data })));
-  const rejection = await rejectionOf(dataDir, snapshotArgs);
+  const rejection = await rejectionOf(dataDir, [...snapshotArgs, ...manual]);
   assert.ok(rejection.startsWith(`Cannot read ${path} at byte 0 (snapshot-mark-mismatch)`), rejection);
 });
 

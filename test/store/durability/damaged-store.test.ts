@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { copyOf, rejectionOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
+import { copyOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
 
 const writes = 40;
 const storeDir = "member/store";
 
 /** Its WAL has every entry. */
 let withWholeLog: StoppedMember;
-/** Its WAL begins at a snapshot, which only the store has. */
+/** A start reads its WAL from a snapshot on. */
 let withSnapshots: StoppedMember;
 
 before(async () => {
@@ -48,11 +48,8 @@ for (const [what, damage] of Object.entries(damages)) {
   });
 }
 
-test("without other members, a damaged store with data that the WAL lacks is kept", async () => {
+test("a store is also rebuilt from the entries before the WAL's snapshot", async () => {
   const dataDir = copyOf(withSnapshots, "alone");
   await withoutManifest(dataDir);
-  for (let start = 0; start < 2; start++) {
-    assert.match(await rejectionOf(dataDir), /the WAL starts after index \d+; put the backend back/);
-    assert.ok((await readdir(join(dataDir, "member"))).includes("store.damaged"));
-  }
+  assert.deepEqual((await restartTwice(dataDir)).found, withSnapshots.written);
 });

@@ -42,6 +42,8 @@ export interface MemoryDiskOptions {
   readonly blockBytes?: number;
   /** Total size of all files, in pages of 4 KiB; beyond it writes fail with ENOSPC. @default unlimited */
   readonly capacityBytes?: number;
+  /** `truncate` extends no file beyond this, which saves the time of reading its zeros. @default unlimited */
+  readonly preallocatedBytesMax?: number;
   /** Called before every operation; a promise makes it slow. */
   readonly onOperation?: (operation: DiskOperation) => InjectedDiskFault | Promise<InjectedDiskFault>;
 }
@@ -291,7 +293,7 @@ export class MemoryDisk implements Disk {
       },
       truncate: async (length) => {
         await begin("truncate");
-        file.truncate(length);
+        file.truncate(Math.min(length, Math.max(file.size, this.#options.preallocatedBytesMax ?? length)));
       },
       size: async () => file.size,
       close: async () => {

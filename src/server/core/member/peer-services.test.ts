@@ -9,6 +9,7 @@ const learner = { id: 0xabn, name: "b", peerUrls: ["http://b:1"], clientUrls: []
 function serve() {
   let member: Partial<Member> | undefined;
   const services = peerServices({
+    reportPosition: () => assert.fail("not requested"),
     reportData: () => assert.fail("not asked for"),
     member: () => member as Member,
     cluster: { isRemoved: (id: bigint) => id === 3n, members: () => [learner] } as unknown as Cluster,

@@ -1,7 +1,7 @@
 import { EtcdError, etcdError, formatHexId } from "../../../platform/base/index.ts";
 import { encodeMembers } from "../../../store/membership/index.ts";
 import { V2Error } from "../../../store/v2store/index.ts";
-import type { DataQuery, DataReport, PeerCaller } from "../../peer/index.ts";
+import type { DataPosition, DataQuery, DataReport, PeerCaller } from "../../peer/index.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { PeerServices } from "../peers/peers.ts";
 import type { Member } from "./member.ts";
@@ -11,9 +11,10 @@ interface PeerServicesDeps {
   member(): Member;
   readonly cluster: Cluster;
   reportData(query: DataQuery): Promise<Omit<DataReport, "sendsStore">>;
+  reportPosition(): DataPosition;
 }
 
-export function peerServices({ member, cluster, reportData }: PeerServicesDeps): PeerServices {
+export function peerServices({ member, cluster, reportData, reportPosition }: PeerServicesDeps): PeerServices {
   return {
     isRemoved: (id) => cluster.isRemoved(id),
     membersJson: () => encodeMembers(cluster.members()),
@@ -38,6 +39,7 @@ export function peerServices({ member, cluster, reportData }: PeerServicesDeps):
       return { member: formatHexId(id), leader: formatHexId(leader), lastTerm, lastIndex, revision };
     },
     reportData: async (query, caller) => ({ ...(await reportData(query)), sendsStore: mayCopyStore(member(), caller) }),
+    reportPosition: (caller) => ({ ...reportPosition(), ...(!mayCopyStore(member(), caller) && { store: undefined }) }),
     copyStore: (caller) => {
       requireStoreAccess(member(), caller);
       return member().snapshots.open({ withV2: true });

@@ -18,8 +18,8 @@ export interface MemberDeps {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  /** The member's open store, at the path `dirs.store`. */
-  readonly backend: Backend;
+  /** Opens the backend at `dirs.store`, or creates it. */
+  openBackend(): Promise<Backend>;
   readonly sha1: Sha1;
   readonly credentials: Credentials;
   /** Creates the peer transport, which passes incoming traffic to `handler`. Called once, before anything is sent. */
@@ -38,6 +38,5 @@ export interface MemberPlace {
 export interface MemberDirs {
   readonly wal: string;
   readonly snap: string;
-  /** Path of `MemberDeps.backend`, for messages. */
   readonly store: string;
 }

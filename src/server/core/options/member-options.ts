@@ -17,7 +17,7 @@ export interface MemberOptions {
   /** Like `forceNewCluster`, for one start. */
   readonly recovery?: {
     readonly peerUrls: readonly string[];
-    readonly request: Pick<RequestedRecovery, "claim" | "finish">;
+    readonly request: Pick<RequestedRecovery, "isClaimed" | "claim" | "finish">;
   };
   readonly advertiseClientUrls: readonly string[];
   readonly heartbeatIntervalMs: number;

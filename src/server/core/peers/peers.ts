@@ -23,6 +23,7 @@ export type PeerServices = Pick<
   | "hashKv"
   | "state"
   | "reportData"
+  | "reportPosition"
   | "copyStore"
 >;
 

@@ -7,11 +7,14 @@ export interface DataFault {
   /**
    * - damaged: the backend fails its checksums.
    * - diverged: the backend differs from that of a majority.
-   * - behind: the backend lacks entries that the WAL no longer has.
    * - log: the WAL may have lost a vote or an acknowledged entry.
    */
-  readonly kind: "damaged" | "diverged" | "behind" | "log";
+  readonly kind: "damaged" | "diverged" | "log";
   readonly cause: string;
+  /** The member could not continue with this damage. */
+  readonly isFatal?: boolean;
+  /** No checksum shows this damage, so an inspection cannot refute it. */
+  readonly isHidden?: boolean;
   /** The other members. Empty if this one has not loaded them. */
   readonly peers: readonly PeerAddresses[];
 }
@@ -37,15 +40,13 @@ export class RepairNeededError extends Error {
   }
 }
 
-export const restoreRemedy = "restore a backup: etcdctl restore --latest";
-
-export function formatReplaceRemedy(name: string, peers: DataFault["peers"]): string {
-  const endpoints = peers.flatMap(({ clientUrls = [] }) => clientUrls).join() || "<client URL of another member>";
-  return `replace the member: systemctl stop etcd && etcdctl init --replace ${name} --endpoints ${endpoints}`;
+export function isStoreDamage(error: unknown): boolean {
+  return isDamage(error) || isMalformed(error);
 }
 
-export function isStoreDamage(error: unknown): boolean {
-  return isDamage(error) || listCauses(error).some((cause) => cause instanceof CorruptPageError);
+/** Whether data was invalid although it passed its checksums. */
+export function isMalformed(error: unknown): boolean {
+  return listCauses(error).some((cause) => cause instanceof CorruptPageError);
 }
 
 /** The kind of fault that a fatal error proves, if any. */
@@ -54,9 +55,10 @@ export function classifyFailure(error: unknown): DataFault["kind"] | undefined {
   return isStoreDamage(error) ? "damaged" : undefined;
 }
 
-/** Returns the innermost cause's message. Any key is removed, as the text is served without authentication. */
+/** Returns the message that names the damage. Any key is removed, as the text is served without authentication. */
 export function describeDamage(error: unknown): string {
-  return (listCauses(error).at(-1)?.message ?? String(error)).replace(/ at key \w+/, "");
+  const innermost = listCauses(error).findLast((cause) => !("errno" in cause));
+  return (innermost?.message ?? String(error)).replace(/ at key \w+/, "");
 }
 
 function listCauses(error: unknown): Error[] {

@@ -1,5 +1,6 @@
-import { EtcdError } from "../../../platform/base/index.ts";
+import { assert, EtcdError, isUnreadable } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { DataPosition } from "../../peer/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { RaftView } from "../consensus/raft-view.ts";
@@ -11,15 +12,20 @@ import {
   classifyFailure,
   type DataFault,
   describeDamage,
-  formatReplaceRemedy,
+  isMalformed,
   listAddresses,
   RepairNeededError,
-  restoreRemedy,
 } from "./data-fault.ts";
+import { decide, isBeyondRepair } from "./decide.ts";
+import { describeObstacle, restoreRemedy } from "./describe-decision.ts";
+import type { ClusterFacts, Facts } from "./facts.ts";
+import { findReplayable } from "./find-replayable.ts";
+import { findRepairSpace } from "./inspect-data.ts";
 import { confirmationsMin, firstCheckMsMax, hashBytesPerInterval, retryMsMin } from "./limits.ts";
 import { intact } from "./repair.ts";
-import { Scrubber, type ScrubberDeps } from "./scrubber.ts";
-import { findMajority, type Surveyor, surveyMembers } from "./survey.ts";
+import { type Schedule, Scrubber, type ScrubberDeps } from "./scrubber.ts";
+import type { Surveyor } from "./survey.ts";
+import { surveyCluster } from "./survey-cluster.ts";
 
 const { AlarmAction, AlarmRequest, AlarmType } = etcdserverpb;
 
@@ -30,9 +36,8 @@ interface DataGuardDeps extends Omit<ScrubberDeps, "writeEntry"> {
   readonly barrier: ReadBarrier;
   readonly raft: Pick<RaftView, "isLeader">;
   readonly leadership: Pick<Leadership, "handOver">;
+  position(): DataPosition;
 }
-
-const restartRemedy = "rebuild its backend: systemctl restart etcd";
 
 /**
  * Checks the data of a running member, by scrubbing its files and comparing hashes with the other members. Depending on
@@ -43,23 +48,15 @@ export class DataGuard {
   readonly #surveyor: Surveyor;
   readonly #scrubber: Scrubber;
   readonly #repairDue = Promise.withResolvers<DataFault>();
-  #dueMs: number;
+  #state: Schedule | { readonly kind: "new" } = { kind: "new" };
   #retryMs = retryMsMin;
   /** Comparisons that have found a difference since a majority last confirmed the data. */
   #differences = 0;
-  /** The damage that the last check has dealt with. */
-  #knownDamage: Error | string | undefined;
-  #isChecking = false;
-  #isStarted = false;
-  #isStopped = false;
 
   constructor(deps: DataGuardDeps) {
-    const { clock, sources } = deps.repair.deps;
     this.#deps = deps;
-    this.#surveyor = { ...deps.log.identity, sources };
+    this.#surveyor = { ...deps.log.identity, sources: deps.repair.deps.sources };
     this.#scrubber = new Scrubber({ ...deps, writeEntry: () => this.#requestAlarm(AlarmAction.GET) });
-    const firstMs = Number.isFinite(this.#pauseMs) ? Math.min(this.#pauseMs, firstCheckMsMax) : Infinity;
-    this.#dueMs = clock.monotonicMs() + (deps.repair.journal.ownsAlarm ? 0 : firstMs);
   }
 
   /** Resolves if the member must stop, and start again with this fault. */
@@ -69,31 +66,55 @@ export class DataGuard {
 
   /** Call it once the member has replayed its log, and so knows the other members. */
   start(): void {
-    this.#isStarted = true;
+    const firstMs = Number.isFinite(this.#pauseMs) ? Math.min(this.#pauseMs, firstCheckMsMax) : Infinity;
+    this.#wait(this.#isSettled ? firstMs : 0);
   }
 
   tick(): void {
-    const { repair, state } = this.#deps;
-    if (!this.#isStarted || this.#isStopped) return;
+    const state = this.#state;
+    if (state.kind === "new") return;
     this.#scrubber.tick();
-    if (this.#isChecking) return;
-    const damage = this.#scrubber.logDamage ?? state.backend.damage;
-    if (damage === this.#knownDamage && repair.deps.clock.monotonicMs() < this.#dueMs) return;
-    this.#knownDamage = damage;
-    void this.#check();
+    if (state.kind !== "waiting") return;
+    // New damage does not wait for the next comparison.
+    const isUrgent = this.#retryMs === retryMsMin && !this.#isSettled;
+    if (isUrgent || this.#deps.repair.deps.clock.monotonicMs() >= state.dueMs) void this.#check();
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#state = { kind: "stopped" };
     this.#scrubber.stop();
   }
 
-  /** Turns a fatal error into a `RepairNeededError` if other members can repair its cause. */
+  /** Turns a fatal error into a `RepairNeededError` if its cause is in the data. */
   explain(error: unknown): unknown {
+    const { isAutomatic, fault: previous } = this.#deps.repair.deps;
     const kind = classifyFailure(error);
-    if (kind === undefined || !this.#deps.repair.deps.isAutomatic) return error;
-    const fault = this.#describeFault(kind, describeDamage(error));
-    return fault.peers.length === 0 ? error : new RepairNeededError(fault);
+    if (kind === undefined || !isAutomatic) return error;
+    const cause = describeDamage(error);
+    // Damage that the last start could not find would otherwise restart the member for ever.
+    const isRepeated = cause === previous?.cause && !isUnreadable(error);
+    const isHidden = kind === "damaged" && (isRepeated || isMalformed(error));
+    return new RepairNeededError({ kind, cause, peers: listAddresses(this.#others), isFatal: true, isHidden });
+  }
+
+  get #isStopped(): boolean {
+    return this.#state.kind === "stopped";
+  }
+
+  get #isSettled(): boolean {
+    const { repair, state } = this.#deps;
+    const damage = this.#scrubber.logDamage ?? state.backend.damage;
+    return damage === undefined && repair.isIntact && this.#differences === 0 && !repair.journal.ownsAlarm;
+  }
+
+  get #others(): Facts["others"] {
+    return this.#deps.cluster.members().filter(({ id }) => id !== this.#surveyor.memberId);
+  }
+
+  #wait(pauseMs: number): void {
+    assert(this.#state.kind !== "waiting", "one check is scheduled at a time");
+    if (!this.#isStopped)
+      this.#state = { kind: "waiting", dueMs: this.#deps.repair.deps.clock.monotonicMs() + pauseMs };
   }
 
   /**
@@ -109,68 +130,77 @@ export class DataGuard {
 
   async #check(): Promise<void> {
     const { repair, state } = this.#deps;
-    const { clock, logger } = repair.deps;
-    this.#isChecking = true;
+    const { logger } = repair.deps;
+    this.#state = { kind: "checking" };
     try {
+      await this.#scrubber.recheck();
       const { damage } = state.backend;
-      if (this.#scrubber.logDamage !== undefined) await this.#renewLog(this.#scrubber.logDamage);
-      else if (damage !== undefined) await this.#handleDamage(describeDamage(damage));
-      else await this.#compare();
+      if (damage !== undefined) await this.#handleDamage(describeDamage(damage));
+      const { logDamage } = this.#scrubber;
+      if (logDamage !== undefined && !this.#isStopped) await this.#renewLog(logDamage);
+      else if (damage === undefined) await this.#compare();
     } catch (error) {
       // The lack of a quorum is reported elsewhere.
       const isExpected = this.#isStopped || error instanceof EtcdError;
       if (!isExpected) logger.warn("could not check the data", { error: String(error) });
     }
-    const isSettled = this.#knownDamage === undefined && this.#differences === 0 && !repair.journal.ownsAlarm;
-    this.#dueMs = clock.monotonicMs() + (isSettled ? this.#pauseMs : Math.min(this.#retryMs, this.#pauseMs));
-    this.#retryMs = isSettled ? retryMsMin : Math.min(2 * this.#retryMs, firstCheckMsMax);
-    this.#isChecking = false;
+    this.#wait(this.#isSettled ? this.#pauseMs : Math.min(this.#retryMs, this.#pauseMs));
+    this.#retryMs = this.#isSettled ? retryMsMin : Math.min(2 * this.#retryMs, firstCheckMsMax);
   }
 
   #renewLog(cause: string): Promise<void> {
-    this.#deps.repair.report({ state: "damaged", detail: `it replaces a part of its WAL: ${cause}`, remedy: "" });
+    const { repair } = this.#deps;
+    if (repair.isIntact)
+      repair.report({ state: "damaged", detail: `it replaces a part of its WAL: ${cause}`, remedy: "" });
     return this.#scrubber.renewLog();
   }
 
-  /**
-   * Handles a damaged backend. Checksums prevent damaged data from reaching clients, so the member keeps running until
-   * the other members form an intact majority without it. Only then does it restart for a repair.
-   */
   async #handleDamage(cause: string): Promise<void> {
-    const { repair, cluster, raft, leadership } = this.#deps;
-    const report = (reason: string, remedy: string): void =>
-      repair.report({ state: "damaged", detail: `${cause}; ${reason}`, remedy });
-    if (repair.condition.state === "intact") report("it asks the other members", "");
-    const survey = await surveyMembers(cluster.members(), this.#surveyor);
-    if (survey === "mixed") return report("not all members support automatic repair", restartRemedy);
-    const usable = survey.respondents.filter((one) => !one.report.isDamaged);
-    // Give up leadership, as a damaged leader cannot send a snapshot to a lagging member that the majority may need.
-    if (raft.isLeader && usable.length > 0) leadership.handOver(usable[0]!.member.id);
-    const canFetch = usable.some((one) => one.report.sendsStore);
-    const rebuildRemedy = canFetch
-      ? restartRemedy
-      : formatReplaceRemedy(
-          repair.deps.name,
-          usable.map(({ member }) => member),
-        );
-    const damagedVoters = survey.respondents.length - usable.length + (survey.own?.isLearner ? 0 : 1);
-    if (survey.voters - damagedVoters < survey.quorum) {
-      const lastRemedy = damagedVoters === survey.voters ? restoreRemedy : "start the other members";
-      report("no majority has intact data", usable.length > 0 ? rebuildRemedy : lastRemedy);
-      return this.#raiseAlarm();
+    const { repair, state, raft, leadership } = this.#deps;
+    if (repair.isIntact) repair.report({ state: "damaged", detail: cause, remedy: "" });
+    const facts = await this.#gatherFacts(cause);
+    // A snapshot from the leader may have replaced the backend meanwhile.
+    if (state.backend.damage === undefined || this.#isStopped) return;
+    const decision = decide(facts);
+    assert(decision.kind !== "start" && decision.kind !== "survey", "damage with all facts is decided");
+    // A damaged leader cannot send a snapshot to a lagging member that the majority may need.
+    const successor = facts.cluster?.quorum?.intact[0];
+    if (raft.isLeader && successor !== undefined) leadership.handOver(successor.id);
+    if (decision.kind === "repair") {
+      // Only the running member has what its damaged WAL has lost, so that is renewed first.
+      if (this.#scrubber.logDamage === undefined) this.#restart("damaged", cause);
+      return;
     }
-    const waits = "its repair waits for a majority that agrees";
-    if (usable.length < survey.quorum) return report(waits, "start the other members");
-    if (!canFetch) return report("with users enabled, a repair needs peer certificates", rebuildRemedy);
-    if (!repair.deps.isAutomatic) return report("automatic repair is off", rebuildRemedy);
-    // If the others differ, they raise the alarm themselves.
-    if (typeof (await findMajority(survey, this.#surveyor)) === "string") return report(waits, "");
-    if (this.#deps.state.backend.damage !== undefined) this.#restart("damaged", cause);
+    repair.report(describeObstacle(decision, { ...repair.deps, ...facts }));
+    if (isBeyondRepair(facts.cluster)) await this.#raiseAlarm();
+  }
+
+  async #gatherFacts(cause: string): Promise<Facts> {
+    const { repair, state, cluster, log } = this.#deps;
+    const { sources } = repair.deps;
+    const lastIndex = (await log.files.newestIndex()) ?? 0;
+    const own: Facts = {
+      log: { kind: "intact" },
+      position: this.#deps.position(),
+      others: this.#others,
+      ...repair.policy,
+      backend: { kind: "damaged", cause, opens: true },
+      replayable: await findReplayable(repair.deps, lastIndex),
+      backendBytes: state.store.sizeBytes,
+      freeBytes: await findRepairSpace(repair.deps),
+      isForced: false,
+      isRunning: true,
+      failures: { local: repair.replayFailure },
+      cluster: undefined,
+    };
+    const isLearner = cluster.isLearner(this.#surveyor.memberId);
+    const needsHashes = (assumed: ClusterFacts): boolean => decide({ ...own, cluster: assumed }).kind === "repair";
+    return { ...own, cluster: await surveyCluster(own, { sources, isLearner, needsHashes }) };
   }
 
   async #compare(): Promise<void> {
     const { repair, cluster, state, barrier } = this.#deps;
-    if (repair.condition.state === "damaged") repair.report(intact);
+    if (repair.condition.state !== "disputed") repair.report(intact);
     const result = await compareData(cluster.members(), {
       ...this.#surveyor,
       state,
@@ -193,12 +223,7 @@ export class DataGuard {
   #restart(kind: DataFault["kind"], cause: string): void {
     if (this.#isStopped) return;
     this.stop();
-    this.#repairDue.resolve(this.#describeFault(kind, cause));
-  }
-
-  #describeFault(kind: DataFault["kind"], cause: string): DataFault {
-    const others = this.#deps.cluster.members().filter(({ id }) => id !== this.#surveyor.memberId);
-    return { kind, cause, peers: listAddresses(others) };
+    this.#repairDue.resolve({ kind, cause, peers: listAddresses(this.#others) });
   }
 
   async #raiseAlarm(): Promise<void> {
@@ -206,7 +231,7 @@ export class DataGuard {
     const { memberId } = this.#surveyor;
     const isRaised = state.alarms.list(AlarmType.CORRUPT).some((alarm) => alarm.memberId === memberId);
     if (isRaised || cluster.isLearner(memberId)) return;
-    await repair.journal.setOwnsAlarm(true);
+    await repair.journal.saveHistory({ ownsAlarm: true });
     await this.#requestAlarm(AlarmAction.ACTIVATE);
   }
 
@@ -218,7 +243,7 @@ export class DataGuard {
     const { journal } = this.#deps.repair;
     if (!journal.ownsAlarm) return;
     await this.#requestAlarm(AlarmAction.DEACTIVATE);
-    await journal.setOwnsAlarm(false);
+    await journal.saveHistory({ ownsAlarm: false });
   }
 
   #requestAlarm(action: etcdserverpb.AlarmAction): Promise<unknown> {

@@ -1,16 +1,18 @@
 // A member's response to another one that checks or repairs its data.
 import { etcdError, formatHexId } from "../../../platform/base/index.ts";
-import { noMember, type RaftNode } from "../../../raft/index.ts";
+import { EntryType, noMember, type RaftNode } from "../../../raft/index.ts";
 import { encodeMembers } from "../../../store/membership/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
 import { encodeSnapshot } from "../../../store/wal/index.ts";
-import type { DataQuery, DataReport } from "../../peer/index.ts";
+import type { DataPosition, DataQuery, DataReport } from "../../peer/index.ts";
 import type { EntryApplier } from "../consensus/entry-applier.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
+import { formatVoters } from "./known-members.ts";
+import type { Repair } from "./repair.ts";
 
 interface DataReportDeps {
   readonly identity: MemberIdentity;
@@ -42,6 +44,31 @@ export async function reportData(query: DataQuery, deps: DataReportDeps): Promis
     isDamaged: state.backend.damage !== undefined,
     snapshot,
     hash: query.hashRevision === undefined ? undefined : await hashAt(state.store, query.hashRevision),
+  };
+}
+
+export function reportPosition(
+  deps: Pick<DataReportDeps, "identity" | "raft" | "cluster" | "state"> & { readonly repair?: Repair },
+): DataPosition {
+  const { identity, raft, cluster, state } = deps;
+  const locate = (index: number): DataPosition["last"] => ({ index, term: raft.termOf(index) ?? 0 });
+  const { consistentIndex, damage } = state.backend;
+  const last = locate(raft.lastIndex);
+  const firstUnapplied = Math.max(raft.appliedIndex + 1, raft.firstIndex);
+  const unapplied = raft.entries(firstUnapplied, last.index + 1, Number.POSITIVE_INFINITY);
+  const journal = deps.repair?.journal;
+  return {
+    memberId: formatHexId(identity.memberId),
+    clusterId: formatHexId(identity.clusterId),
+    voters: unapplied.every(({ type }) => type === EntryType.normal) ? formatVoters(cluster.members()) : undefined,
+    role: raft.role === "leader" ? "leader" : "running",
+    term: raft.term,
+    last,
+    commit: consistentIndex.index > raft.committedIndex ? consistentIndex : locate(raft.committedIndex),
+    hasAllEntries: journal?.mayLackEntries(last.term) !== true,
+    hasBackend: damage === undefined,
+    store: damage === undefined ? { index: consistentIndex.index, bytes: state.store.sizeBytes } : undefined,
+    acceptedIndexes: journal?.acceptedIndexes ?? [],
   };
 }
 

@@ -1,57 +1,104 @@
-// What a member remembers about repairs, as two JSON files in its `member` directory:
+// What a member remembers about repairs, as marker files in its `member` directory:
 //
-//   REPAIRING   a repair that has begun. Each start continues it, so the member never joins with half of its data.
-//   REPAIRS     finished repairs, and whether the member has raised the CORRUPT alarm. Operators may delete it.
-import { type Clock, type DataCondition, type Disk, writeFile } from "../../../platform/base/index.ts";
+//   REPAIRING            a fault that no inspection would find again, or an exchange of files that has begun
+//   REPAIRS              the recent repairs, and what they have left to do. Operators may delete it.
+//   ACCEPT-LOSS-<index>  an operator's consent to lose the entries after this index. The next start removes it.
+import { dirname } from "node:path";
+import {
+  type Clock,
+  type DataCondition,
+  type Disk,
+  emptyMarker,
+  jsonMarker,
+  MarkerFile,
+  markerNames,
+  SerialQueue,
+} from "../../../platform/base/index.ts";
+import type { MemberDirs } from "../options/member-deps.ts";
 import type { DataFault } from "./data-fault.ts";
 import { repairsKeptMax, repairWindowMs } from "./limits.ts";
 
-export interface PendingRepair extends Omit<DataFault, "kind"> {
-  /** The backend has yet to be moved aside. */
+/** Release 1.1 knows all fields but `install`, and can finish the repair from them. */
+export interface PendingRepair extends Pick<DataFault, "cause" | "peers"> {
+  /** The backend must not be used. */
   readonly discardsBackend: boolean;
-  /** If true, the new backend must be copied from a majority. Replaying the WAL could reproduce the divergence. */
+  /** The new backend must be copied from a majority. */
   readonly isDiverged: boolean;
+  /** The WAL must not be used. */
   readonly isLogLost: boolean;
-  /** The member and cluster IDs in hex. They are saved here before the WAL, which normally stores them, is replaced. */
+  /** The member and cluster IDs in hex, while the WAL that stores them is being replaced. */
   readonly identity?: { readonly memberId: string; readonly clusterId: string } | undefined;
+  /** The replacements are complete. The old files are being moved out, or the new ones in. */
+  readonly install?: "out" | "in";
 }
 
 interface RepairHistory {
   readonly repairs: DataCondition["repairs"];
+  /** Whether the member itself has raised its CORRUPT alarm. */
   readonly ownsAlarm: boolean;
+  /** The WAL was rewritten in this term, and may have lacked acknowledged entries. */
+  readonly incompleteInTerm?: number;
 }
 
 interface JournalPlace {
   readonly disk: Disk;
   readonly clock: Clock;
-  readonly dir: string;
+  readonly dirs: MemberDirs;
 }
 
-export class RepairJournal {
-  readonly historyPath: string;
-  readonly #pendingPath: string;
-  readonly #place: JournalPlace;
-  #pending: PendingRepair | undefined;
-  #history: RepairHistory = { repairs: [], ownsAlarm: false };
+export const historyPath = ({ snap }: MemberDirs): string => `${dirname(snap)}/${markerNames.repairs}`;
+export const consentPath = ({ snap }: MemberDirs, index: number): string =>
+  `${dirname(snap)}/${markerNames.acceptLoss}${index}`;
 
-  /** @throws {Error} if the record of an unfinished repair cannot be read */
-  static async open(place: JournalPlace): Promise<RepairJournal> {
-    const journal = new RepairJournal(place);
-    journal.#pending = await journal.#read<PendingRepair>(journal.#pendingPath);
-    // The history only limits repairs, so its loss must not prevent a start.
-    const history = await journal.#read<RepairHistory>(journal.historyPath).catch(() => undefined);
-    if (Array.isArray(history?.repairs)) journal.#history = history;
-    return journal;
+const noHistory: RepairHistory = { repairs: [], ownsAlarm: false };
+
+export class RepairJournal {
+  readonly #place: JournalPlace;
+  readonly #pendingFile: MarkerFile<PendingRepair>;
+  readonly #historyFile: MarkerFile<RepairHistory>;
+  readonly #historyWrites = new SerialQueue();
+  #pending: PendingRepair | "damaged" | undefined;
+  #history = noHistory;
+  #acceptedIndexes: readonly number[] = [];
+
+  constructor(place: JournalPlace) {
+    const { disk, dirs } = place;
+    this.#place = place;
+    const pendingFormat = jsonMarker<PendingRepair>(
+      ({ peers, discardsBackend, isDiverged, isLogLost, install }) =>
+        Array.isArray(peers) &&
+        [undefined, "out", "in"].includes(install) &&
+        [discardsBackend, isDiverged, isLogLost].every((flag) => typeof flag === "boolean"),
+    );
+    this.#pendingFile = new MarkerFile(disk, `${dirname(dirs.snap)}/${markerNames.repairing}`, pendingFormat);
+    this.#historyFile = new MarkerFile(
+      disk,
+      historyPath(dirs),
+      jsonMarker<RepairHistory>(({ repairs }) => Array.isArray(repairs)),
+    );
   }
 
-  private constructor(place: JournalPlace) {
-    this.#place = place;
-    this.historyPath = `${place.dir}/REPAIRS`;
-    this.#pendingPath = `${place.dir}/REPAIRING`;
+  /** Reads the files. For one that is damaged, it assumes what is safest. */
+  async load(): Promise<void> {
+    this.#pending = await this.#pendingFile.read();
+    const history = await this.#historyFile.read();
+    this.#history = history === "damaged" ? { ...noHistory, ownsAlarm: true } : (history ?? noHistory);
+    await this.loadConsents();
   }
 
   get pending(): PendingRepair | undefined {
-    return this.#pending;
+    if (this.#pending !== "damaged") return this.#pending;
+    const cause = `${this.#pendingFile.path} is damaged`;
+    return { cause, peers: [], discardsBackend: true, isDiverged: false, isLogLost: true };
+  }
+
+  get isDamaged(): boolean {
+    return this.#pending === "damaged";
+  }
+
+  async setPending(pending: PendingRepair | undefined): Promise<void> {
+    await (pending === undefined ? this.#pendingFile.remove() : this.#pendingFile.write(pending));
+    this.#pending = pending;
   }
 
   /** The repairs within `repairWindowMs` of now. That excludes repairs that a wrong clock dated far in the future. */
@@ -64,57 +111,40 @@ export class RepairJournal {
     return this.#history.ownsAlarm;
   }
 
-  /** Begins a repair, or adds a further fault to the pending one. */
-  addFault({ kind, cause, peers }: DataFault): Promise<void> {
-    const before = this.#pending;
-    return this.update({
-      cause: before?.cause ?? cause,
-      peers: peers.length > 0 ? peers : (before?.peers ?? []),
-      discardsBackend: before?.discardsBackend || kind === "damaged" || kind === "diverged",
-      isDiverged: before?.isDiverged || kind === "diverged",
-      isLogLost: before?.isLogLost || kind === "log",
-    });
-  }
-
-  async update(changes: Partial<PendingRepair>): Promise<void> {
-    const pending = { ...this.#pending!, ...changes };
-    await this.#write(this.#pendingPath, pending);
-    this.#pending = pending;
-  }
-
-  async clearPending(): Promise<void> {
-    const { disk, dir } = this.#place;
-    await disk.remove(this.#pendingPath);
-    await disk.syncDirectory(dir);
-    this.#pending = undefined;
+  /** A log is complete again once it has an entry from a leader that was elected after it was rewritten. */
+  mayLackEntries(lastTerm: number): boolean {
+    return lastTerm < (this.#history.incompleteInTerm ?? 0);
   }
 
   addRepair(cause: string): Promise<void> {
     const repairs = [...this.recent, { atMs: this.#place.clock.wallMs(), cause }].slice(-repairsKeptMax);
-    return this.#saveHistory({ repairs });
-  }
-
-  setOwnsAlarm(ownsAlarm: boolean): Promise<void> {
-    return this.#saveHistory({ ownsAlarm });
+    return this.saveHistory({ repairs });
   }
 
   /** Updates the history in memory first, so that the change takes effect even if the write fails. */
-  #saveHistory(changes: Partial<RepairHistory>): Promise<void> {
+  saveHistory(changes: Partial<RepairHistory>): Promise<void> {
     this.#history = { ...this.#history, ...changes };
-    return this.#write(this.historyPath, this.#history);
+    return this.#historyWrites.run(() => this.#historyFile.write(this.#history));
   }
 
-  #write(path: string, content: object): Promise<void> {
-    return writeFile(this.#place.disk, path, Buffer.from(`${JSON.stringify(content)}\n`));
+  /** The indexes in the operator's files. They outlast the files, for the members that still wait. */
+  get acceptedIndexes(): readonly number[] {
+    return this.#acceptedIndexes;
   }
 
-  async #read<Content>(path: string): Promise<Content | undefined> {
-    const { disk } = this.#place;
-    if (!(await disk.exists(path))) return undefined;
-    try {
-      return JSON.parse((await disk.readFile(path)).toString()) as Content;
-    } catch (cause) {
-      throw new Error(`Cannot read ${path}, which describes an unfinished repair; replace the member`, { cause });
-    }
+  async loadConsents(): Promise<void> {
+    const { disk, dirs } = this.#place;
+    const dir = dirname(dirs.snap);
+    const pattern = new RegExp(`^${markerNames.acceptLoss}([1-9]\\d{0,14})$`);
+    const entries = (await disk.exists(dir)) ? await disk.readDirectory(dir) : [];
+    this.#acceptedIndexes = entries.flatMap(({ name }) => pattern.exec(name)?.[1] ?? []).map(Number);
+  }
+
+  /** Ends what applies to one start only. */
+  async finish(): Promise<void> {
+    const { disk, dirs } = this.#place;
+    for (const index of this.#acceptedIndexes)
+      await new MarkerFile(disk, consentPath(dirs, index), emptyMarker).remove();
+    await this.setPending(undefined);
   }
 }

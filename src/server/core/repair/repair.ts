@@ -1,22 +1,15 @@
 // Data is replaced only during a start, before the member joins its cluster. A running member that finds a fault
 // starts again. See docs/decisions/0041-self-repair.md.
-import { dirname } from "node:path";
 import type { Clock, DataCondition, Disk, Logger } from "../../../platform/base/index.ts";
-import { type Backend, isDamage, moveAside, removeAside } from "../../../store/backend/index.ts";
-import { removeLogAside } from "../../../store/wal/index.ts";
-import type { DataQuery, DataResponse } from "../../peer/index.ts";
-import type { MemberDirs, MemberIdentity, MemberPlace } from "../options/member-deps.ts";
-import { type DataFault, describeDamage, formatReplaceRemedy } from "./data-fault.ts";
-import { repairsMaxDefault, retryMsMin, startRetryMsMax } from "./limits.ts";
+import type { Backend, MigrationProgress } from "../../../store/backend/index.ts";
+import type { DataPosition } from "../../peer/index.ts";
+import type { MemberDirs } from "../options/member-deps.ts";
+import type { DataFault } from "./data-fault.ts";
+import { type DataStatus, formatRemedy } from "./describe-decision.ts";
+import type { Facts } from "./facts.ts";
+import { repairsMaxDefault } from "./limits.ts";
 import { RepairJournal } from "./repair-journal.ts";
-
-/** The other members, which are reached without raft. */
-export interface RepairSources {
-  /** Requests a member's data report. It never rejects: a failed request yields "silent". */
-  inspect(peerUrls: readonly string[], query: DataQuery): Promise<DataResponse>;
-  /** The complete store of another member, as a bbolt file. Rejects if it is incomplete. */
-  fetch(own: MemberIdentity, from: MemberPlace): AsyncIterable<Buffer>;
-}
+import type { RepairSources } from "./survey.ts";
 
 interface RepairDeps {
   /** The member's name. */
@@ -34,43 +27,46 @@ interface RepairDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly sources: RepairSources;
-  /** Opens the backend in `dirs.store`, or creates it. */
-  openBackend(): Promise<Backend>;
+  /** Opens or creates a backend that fails on a full disk, instead of waiting for space. */
+  openOffline(path: string): Promise<Backend>;
+  /** Called while a backend of an older format is read. */
+  readonly onMigration?: (progress: MigrationProgress) => void;
   /** Called when a repair delays the start, and again whenever the repair reports its condition. */
   onDelay(condition: DataCondition): void;
 }
 
-export type DataStatus = Omit<DataCondition, "repairs">;
-
 export const intact: DataStatus = { state: "intact", detail: "", remedy: "" };
 
-/** The condition of a member's data, and the steps that all repairs share. */
+/** What a member's start and its later checks share: the journal, and the condition of the data. */
 export class Repair {
   readonly deps: RepairDeps;
   readonly journal: RepairJournal;
+  /** What the member reports to the others while its start waits. */
+  position: DataPosition | undefined;
+  /** Why the start could not replay the WAL. The running member does not restart to try that again. */
+  replayFailure: string | undefined;
   #status = intact;
 
-  /** Never resolves if a repair is pending, but not allowed. */
-  static async open(deps: RepairDeps): Promise<Repair> {
-    const repair = new Repair(deps, await RepairJournal.open({ ...deps, dir: dirname(deps.dirs.snap) }));
-    if (deps.fault !== undefined) await repair.begin(deps.fault);
-    else if (repair.journal.pending !== undefined) await repair.#holdUnlessAllowed();
-    return repair;
-  }
-
-  private constructor(deps: RepairDeps, journal: RepairJournal) {
+  constructor(deps: RepairDeps) {
     this.deps = deps;
-    this.journal = journal;
+    this.journal = new RepairJournal(deps);
   }
 
   get condition(): DataCondition {
     const repairs = this.journal.recent;
-    const isFailing = this.#status.state === "intact" && repairs.length > this.#repairsMax;
-    return { ...(isFailing ? this.#describeFailingDisk(repairs.at(-1)!.cause) : this.#status), repairs };
+    if (this.#status.state !== "intact" || repairs.length <= this.#repairsMax) return { ...this.#status, repairs };
+    const detail = `the disk is probably failing, as it needed ${repairs.length} repairs in 7 days: ${repairs.at(-1)!.cause}`;
+    const remedy = formatRemedy({ kind: "allow-repairs" }, { ...this.deps, others: [] });
+    return { state: "failing-disk", detail, remedy, repairs };
   }
 
-  get #replaceRemedy(): string {
-    return formatReplaceRemedy(this.deps.name, this.journal.pending?.peers ?? []);
+  get isIntact(): boolean {
+    return this.#status.state === "intact";
+  }
+
+  /** Whether repairs are allowed. */
+  get policy(): Pick<Facts, "isAutomatic" | "isDiskFailing"> {
+    return { isAutomatic: this.deps.isAutomatic, isDiskFailing: this.journal.recent.length >= this.#repairsMax };
   }
 
   get #repairsMax(): number {
@@ -87,91 +83,10 @@ export class Repair {
     else logger[status.remedy === "" ? "warn" : "error"]("the member's data is not intact", status);
   }
 
-  /** Records a fault durably. Never resolves if it must not be repaired. */
-  async begin(fault: DataFault): Promise<void> {
-    const { disk, dirs } = this.deps;
-    // Remove the damaged files that the previous repair moved aside, so that they do not accumulate.
-    if (this.journal.pending === undefined && fault.kind !== "behind") {
-      await removeAside(disk, dirs.store);
-      await removeLogAside(disk, dirs);
-    }
-    await this.journal.addFault(fault);
-    await this.#holdUnlessAllowed();
-  }
-
-  /**
-   * Blocks forever if the pending repair is not allowed. The process keeps running instead of exiting, so that doctor
-   * and Prometheus can query the reason.
-   */
-  async #holdUnlessAllowed(): Promise<void> {
-    const { cause, isDiverged } = this.journal.pending!;
-    if (this.journal.recent.length >= this.#repairsMax) {
-      this.#delay(this.#describeFailingDisk(cause));
-    } else if (isDiverged && !this.deps.isAutomatic) {
-      const remedy = "set ETCD_AUTO_REPAIR=true, and run: systemctl restart etcd";
-      this.#delay({ state: "diverged", detail: cause, remedy });
-    } else {
-      this.#delay({ state: "repairing", detail: `repairing its data: ${cause}`, remedy: "" });
-      return;
-    }
-    await new Promise<never>(() => undefined);
-  }
-
-  #describeFailingDisk(cause: string): DataStatus {
-    const { recent, historyPath } = this.journal;
-    return {
-      state: "failing-disk",
-      detail: `the disk is probably failing, as it needed ${recent.length} repairs in 7 days: ${cause}`,
-      remedy: `change the disk and ${this.#replaceRemedy}; or allow further repairs: rm ${historyPath} && systemctl restart etcd`,
-    };
-  }
-
-  #delay(status: DataStatus): void {
+  /** Like `report`, for a member whose start is delayed. */
+  delay(status: DataStatus): void {
     this.report(status);
     this.deps.onDelay(this.condition);
-  }
-
-  /** Reports what the pending repair lacks, and pauses before its next attempt. */
-  waitFor(what: string, attempt: number): Promise<void> {
-    const { clock } = this.deps;
-    const remedy = attempt < 3 ? "" : `start the other members, or ${this.#replaceRemedy}`;
-    this.#delay({ state: "repairing", detail: `its repair waits for ${what}: ${this.journal.pending!.cause}`, remedy });
-    return new Promise((resolve) => clock.after(Math.min(retryMsMin * 2 ** attempt, startRetryMsMax), resolve));
-  }
-
-  /** Opens the backend. One that cannot be used is moved aside, and an empty one takes its place. */
-  async openBackend(): Promise<Backend> {
-    if (this.journal.pending?.discardsBackend) return this.#replaceBackend();
-    try {
-      return await this.deps.openBackend();
-    } catch (error) {
-      if (!isDamage(error)) throw error;
-      return this.discardBackend(error);
-    }
-  }
-
-  /** Replaces the closed backend, which has failed with this error, by an empty one. */
-  async discardBackend(error: unknown): Promise<Backend> {
-    await this.begin({ kind: "damaged", cause: describeDamage(error), peers: [] });
-    return this.#replaceBackend();
-  }
-
-  async #replaceBackend(): Promise<Backend> {
-    const { disk, dirs, logger } = this.deps;
-    if (await disk.exists(dirs.store)) {
-      logger.warn("moved the damaged store aside", { path: await moveAside(disk, dirs.store) });
-    }
-    await this.journal.update({ discardsBackend: false });
-    return this.deps.openBackend();
-  }
-
-  /** Completes the pending repair, if any. Call it once the WAL and the backend are usable and consistent. */
-  async finish(): Promise<void> {
-    const { pending } = this.journal;
-    if (pending === undefined) return;
-    await this.journal.clearPending();
-    await this.count(pending.cause);
-    this.report(intact);
   }
 
   async count(cause: string): Promise<void> {

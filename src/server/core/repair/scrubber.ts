@@ -1,10 +1,10 @@
 import {
-  type Clock,
   type Disk,
   isMissingFile,
   isUnreadable,
   type ReadOnlyDisk,
   type ReadOnlyFile,
+  sleep,
 } from "../../../platform/base/index.ts";
 import { WalCorruptionError } from "../../../store/wal/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
@@ -23,21 +23,29 @@ export interface ScrubberDeps {
   writeEntry(): Promise<unknown>;
 }
 
+/** The state of a check that repeats. */
+export type Schedule = { readonly kind: "checking" | "stopped" } | { readonly kind: "waiting"; readonly dueMs: number };
+
 /** Reads the files that the next start would need, again and again, and verifies their checksums. */
 export class Scrubber {
   readonly #deps: ScrubberDeps;
   readonly #disk: ReadOnlyDisk;
   #logDamage: string | undefined;
-  /** When the next scrub starts. It is Infinity while a scrub is running, or if scrubbing is disabled. */
-  #dueMs: number;
-  #isStopped = false;
+  #state: Schedule;
 
   constructor(deps: ScrubberDeps) {
     const { disk, clock, checkIntervalMs } = deps.repair.deps;
     this.#deps = deps;
-    const bytesPerMs = scrubBytesPerInterval / checkIntervalMs;
-    this.#disk = scrubDisk(disk, { clock, bytesPerMs, isStopped: () => this.#isStopped });
-    this.#dueMs = checkIntervalMs > 0 ? clock.monotonicMs() + Math.min(checkIntervalMs, firstCheckMsMax) : Infinity;
+    this.#disk = uncachedDisk(disk, async (bytes) => {
+      await sleep(clock, (bytes * checkIntervalMs) / scrubBytesPerInterval);
+      if (this.#isStopped) throw new Error("the member has stopped");
+    });
+    const dueMs = clock.monotonicMs() + Math.min(checkIntervalMs, firstCheckMsMax);
+    this.#state = checkIntervalMs > 0 ? { kind: "waiting", dueMs } : { kind: "stopped" };
+  }
+
+  get #isStopped(): boolean {
+    return this.#state.kind === "stopped";
   }
 
   /** What is wrong with the WAL or its snapshot. The backend records its own damage. */
@@ -46,11 +54,19 @@ export class Scrubber {
   }
 
   tick(): void {
-    if (this.#deps.repair.deps.clock.monotonicMs() >= this.#dueMs) void this.#scrub();
+    if (this.#state.kind === "waiting" && this.#deps.repair.deps.clock.monotonicMs() >= this.#state.dueMs)
+      void this.#scrub();
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#state = { kind: "stopped" };
+  }
+
+  /** Reads again what was found damaged, and withdraws the verdict if it is intact now. */
+  async recheck(): Promise<void> {
+    const { repair, state } = this.#deps;
+    if (this.#logDamage !== undefined) this.#logDamage = await this.#findLogDamage();
+    await state.backend.recheck(uncachedDisk(repair.deps.disk));
   }
 
   /**
@@ -76,7 +92,7 @@ export class Scrubber {
   async #scrub(): Promise<void> {
     const { repair, state } = this.#deps;
     const { clock, logger, checkIntervalMs } = repair.deps;
-    this.#dueMs = Infinity;
+    this.#state = { kind: "checking" };
     try {
       this.#logDamage ??= await this.#findLogDamage();
       await state.backend.scrub(this.#disk);
@@ -84,7 +100,7 @@ export class Scrubber {
     } catch (error) {
       if (!this.#isStopped) logger.warn("could not verify all files", { error: String(error) });
     }
-    this.#dueMs = clock.monotonicMs() + checkIntervalMs;
+    if (!this.#isStopped) this.#state = { kind: "waiting", dueMs: clock.monotonicMs() + checkIntervalMs };
   }
 
   async #findLogDamage(): Promise<string | undefined> {
@@ -103,23 +119,16 @@ export class Scrubber {
   }
 }
 
-interface ScrubPace {
-  readonly clock: Clock;
-  readonly bytesPerMs: number;
-  isStopped(): boolean;
-}
-
 /**
- * A view of the disk for scrubbing. It reads at a limited rate, and bypasses the kernel's page cache, which would hide
- * damage on the medium until the next boot.
+ * A view of the disk that bypasses the kernel's page cache, which would hide damage on the medium until the next boot.
+ * @param pace - Awaited after each read, to limit the rate.
  */
-function scrubDisk(disk: Disk, { clock, bytesPerMs, isStopped }: ScrubPace): ReadOnlyDisk {
+export function uncachedDisk(disk: Disk, pace?: (bytes: number) => Promise<void>): ReadOnlyDisk {
   const open = async (path: string): Promise<ReadOnlyFile> => {
     const file = await disk.open(path, "uncached");
     const read = async (into: Buffer, position: number): Promise<number> => {
       const count = await file.read(into, position);
-      await new Promise<void>((resolve) => clock.after(count / bytesPerMs, resolve));
-      if (isStopped()) throw new Error("the member has stopped");
+      await pace?.(count);
       return count;
     };
     return { read, size: () => file.size(), close: () => file.close() };

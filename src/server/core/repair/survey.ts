@@ -1,9 +1,18 @@
 // Asks the other members about their data, and finds a majority that agrees.
 import { formatHexId } from "../../../platform/base/index.ts";
-import { type ClusterMember, decodeMembers, encodeMembers } from "../../../store/membership/index.ts";
-import type { DataQuery, DataReport, DataResponse } from "../../peer/index.ts";
-import type { DataFault } from "./data-fault.ts";
-import type { RepairSources } from "./repair.ts";
+import { type ClusterMember, encodeMembers } from "../../../store/membership/index.ts";
+import type { DataQuery, DataReport, DataResponse, PositionResponse } from "../../peer/index.ts";
+import type { MemberIdentity, MemberPlace } from "../options/member-deps.ts";
+
+/** The other members, which are reached without raft. */
+export interface RepairSources {
+  /** Requests a member's data report. It never rejects: a failed request yields "silent". */
+  inspect(peerUrls: readonly string[], query: DataQuery): Promise<DataResponse>;
+  /** Requests a member's position. It never rejects either. */
+  locate(member: MemberPlace): Promise<PositionResponse>;
+  /** The complete store of another member, as a bbolt file. Rejects if it is incomplete. */
+  fetch(own: MemberIdentity, from: MemberPlace): AsyncIterable<Buffer>;
+}
 
 export interface Respondent {
   readonly member: ClusterMember;
@@ -17,8 +26,7 @@ export interface Survey {
   readonly respondents: readonly Respondent[];
   /** The other voters that have sent none, and are not known to be under repair. */
   readonly silent: readonly ClusterMember[];
-  /** The number of voters, and of those that form a majority. */
-  readonly voters: number;
+  /** The number of voters that form a majority. */
   readonly quorum: number;
   /** This member; undefined if it has been removed. */
   readonly own: ClusterMember | undefined;
@@ -44,24 +52,9 @@ export async function surveyMembers(
     members: encodeMembers(members),
     respondents: responses.flatMap((report, at) => (typeof report === "string" ? [] : { member: others[at]!, report })),
     silent: others.filter((_, at) => responses[at] === "silent"),
-    voters: voters.length,
     quorum: Math.floor(voters.length / 2) + 1,
     own: members.find(({ id }) => id === by.memberId),
   };
-}
-
-/**
- * Like `surveyMembers`, but first fetches the member list from `peers`, because the local list may be outdated. Returns
- * "silent" if no member with a quorum responds.
- */
-export async function surveyCluster(
-  peers: DataFault["peers"],
-  by: Surveyor & { readonly query?: DataQuery },
-): Promise<Survey | "mixed" | "silent"> {
-  const responses = await Promise.all(peers.map(({ peerUrls }) => by.sources.inspect(peerUrls, {})));
-  const report = responses.filter((one) => typeof one !== "string").find((one) => isOfCluster(one, by));
-  if (report !== undefined) return surveyMembers(decodeMembers(report.members), by);
-  return responses.includes("unsupported") ? "mixed" : "silent";
 }
 
 /** The hash of each member at a revision; undefined for one that cannot compute it. */
@@ -116,6 +109,7 @@ async function ask({ id, peerUrls }: ClusterMember, query: DataQuery, by: Survey
   return response.memberId === formatHexId(id) && isOfCluster(response, by) ? response : "silent";
 }
 
-function isOfCluster(report: DataReport, { clusterId }: Surveyor): boolean {
-  return clusterId === undefined || report.clusterId === formatHexId(clusterId);
+/** Either side may have lost the cluster's ID. */
+export function isOfCluster(other: { readonly clusterId?: string | undefined }, { clusterId }: Surveyor): boolean {
+  return clusterId === undefined || other.clusterId === undefined || other.clusterId === formatHexId(clusterId);
 }

@@ -3,7 +3,7 @@ import { stallCheckMsMax } from "../../../platform/host/index.ts";
 import { noMember, type RaftNode } from "../../../raft/index.ts";
 import { mayPropose } from "../../../store/apply/index.ts";
 import { createWatchHub, type WatchHub } from "../../../store/watch/index.ts";
-import type { DataQuery } from "../../peer/index.ts";
+import type { DataPosition, DataQuery } from "../../peer/index.ts";
 import { ApplyError } from "../consensus/apply-error.ts";
 import { EntryApplier } from "../consensus/entry-applier.ts";
 import { Proposals } from "../consensus/proposals.ts";
@@ -27,7 +27,7 @@ import type { MemberOptions } from "../options/member-options.ts";
 import { Peers } from "../peers/peers.ts";
 import type { DataFault } from "../repair/data-fault.ts";
 import { DataGuard } from "../repair/data-guard.ts";
-import { reportData } from "../repair/data-report.ts";
+import { reportData, reportPosition } from "../repair/data-report.ts";
 import { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import { AppliedWait } from "../state-machine/applied-wait.ts";
 import { ApplyMeter } from "../state-machine/apply-meter.ts";
@@ -232,7 +232,12 @@ export class MemberRuntime {
       loop: this.#loop,
       clock,
       cluster,
-      services: peerServices({ member: () => this.#member, cluster, reportData: (query) => this.#reportData(query) }),
+      services: peerServices({
+        member: () => this.#member,
+        cluster,
+        reportData: (query) => this.#reportData(query),
+        reportPosition: this.#reportPosition,
+      }),
       connect,
       receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
       gone: (id) => this.#dispatcher.memberGone(id),
@@ -253,9 +258,17 @@ export class MemberRuntime {
     });
   }
 
+  readonly #reportPosition = (): DataPosition =>
+    reportPosition({ ...this.#deps, identity: this.#deps.log.identity, raft: this.#raft });
+
   #createGuard(): DataGuard | undefined {
     const { repair } = this.#deps;
-    const parts = { proposer: this.#proposer, barrier: this.#barrier, snapshots: this.#snapshots };
+    const parts = {
+      proposer: this.#proposer,
+      barrier: this.#barrier,
+      snapshots: this.#snapshots,
+      position: this.#reportPosition,
+    };
     return (
       repair &&
       new DataGuard({ ...this.#deps, ...parts, raft: this.#member.raft, leadership: this.#leadership, repair })

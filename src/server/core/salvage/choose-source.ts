@@ -8,7 +8,14 @@ import {
   readRemains,
 } from "../../../store/backend/index.ts";
 import { type KeySurvey, surveyKeys } from "../../../store/mvcc/index.ts";
-import { readPastDamage, readSnapshotMarks, WalCorruptionError, WalMissingError } from "../../../store/wal/index.ts";
+import { writesV2Key } from "../../../store/snapshot/index.ts";
+import {
+  readPastDamage,
+  readSnapshotMarks,
+  restoreTerm,
+  WalCorruptionError,
+  WalMissingError,
+} from "../../../store/wal/index.ts";
 
 export interface SalvageLocation {
   readonly disk: Disk;
@@ -32,9 +39,10 @@ export async function chooseSource(location: SalvageLocation): Promise<SalvageSo
   if (isLossless(source)) return source;
   const marks = await readSnapshotMarks(disk, { dir: dirs.wal, clock }).catch(ignoreDamage);
   // The WAL of a restored member begins at index 1 too, but its data comes from a snapshot of the first term.
-  const isAllLogged = marks?.every(({ term }) => term !== 1);
+  const isAllLogged = marks?.every(({ term }) => term !== restoreTerm);
   for (const database of isAllLogged ? [...others, emptyDatabase] : others) {
     const other = await readSource(database, location);
+    if (database === emptyDatabase && latest!.position.index > 0 && other.entries.some(writesV2Key)) break;
     if (isLossless(other) && findEnd(other) >= Math.max(1, findEnd(source))) return other;
   }
   const start = source.lacksEntries ? marks?.find(({ index }) => index > findEnd(source)) : undefined;

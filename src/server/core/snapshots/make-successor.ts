@@ -4,13 +4,7 @@ import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
 import { decodeV2State, loadMembership } from "../../../store/membership/index.ts";
-import {
-  adoptMembers,
-  adoptV2,
-  importStore,
-  readStorePosition,
-  SnapshotRejectedError,
-} from "../../../store/snapshot/index.ts";
+import { adoptMembers, adoptV2, importStore, SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import { hasV2Keys, loadV2Store, parseV2Index, unixNs } from "../../../store/v2store/index.ts";
 import { type FileStreamRead, readFileStream } from "./read-file-stream.ts";
 import type { StoreFiles } from "./store-files.ts";
@@ -37,8 +31,8 @@ export async function successorOfStoreFile(
     try {
       // The v2 store is in the snapshot itself.
       const leftOut = ["v2store"] as const;
-      await importStore({ file, metadata, backend: successor, clock, logger, leftOut });
-      await takeV2Store({ from: backend, to: successor }, { snapshot, clock, logger });
+      const change = (to: Backend): Promise<void> => takeV2Store({ from: backend, to }, { snapshot, clock, logger });
+      await importStore({ file, metadata, backend: successor, clock, logger, leftOut, change });
     } finally {
       await close();
     }
@@ -93,40 +87,6 @@ export async function successorOfFiles(
       }
     }),
   };
-}
-
-/**
- * The index in the file name of a store fetched from another member. No snapshot has index 0, so a start after a crash
- * cannot mistake the file for a leader's snapshot.
- */
-export const fetchedStoreIndex = 0;
-
-/**
- * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its
- * log position.
- * @throws {SnapshotRejectedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends
- *   before `begin`, with nothing left of the successor
- */
-export async function successorOfOtherMember(
-  backend: Backend,
-  parts: Omit<SuccessorParts, "snapshot"> & { readonly begin: number; readonly storeFiles: StoreFiles },
-): Promise<BackendSuccessor> {
-  const { begin, storeFiles, clock, logger } = parts;
-  const successor = await backend.successor();
-  const { file, close } = await storeFiles.open(fetchedStoreIndex);
-  try {
-    const metadata = await readStorePosition(file);
-    if (metadata.index < begin) {
-      throw new SnapshotRejectedError(`its store ends at index ${metadata.index}, before ${begin}`);
-    }
-    await importStore({ file, metadata, backend: successor.backend, clock, logger });
-    return successor;
-  } catch (error) {
-    await successor.abandon().catch(() => undefined);
-    throw error;
-  } finally {
-    await close();
-  }
 }
 
 async function finished(

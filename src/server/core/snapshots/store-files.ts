@@ -18,7 +18,7 @@ interface StoreFilesOptions {
   readonly dir: string;
   readonly clock: Clock;
   /** How long a file took to become durable, for metrics. */
-  onSync(durationMs: number): void;
+  onSync?(durationMs: number): void;
 }
 
 export class StoreFiles {
@@ -67,7 +67,7 @@ export class StoreFiles {
       }
       const startMs = clock.monotonicMs();
       await file.sync();
-      onSync(clock.monotonicMs() - startMs);
+      onSync?.(clock.monotonicMs() - startMs);
     } finally {
       await file.close();
     }

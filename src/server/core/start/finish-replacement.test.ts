@@ -46,7 +46,7 @@ async function afterCrash() {
 test("a store older than the log's beginning is replaced by the one that came with the snapshot", async () => {
   const { leader, own, body, storeFiles, persisted, deps, names } = await afterCrash();
   await storeFiles.receive(200, inPieces(body, 50_000));
-  const backend = await finishReplacement({ persisted }, deps);
+  const backend = await finishReplacement(persisted.snapshot, deps);
   assert.deepEqual(backend.consistentIndex, { index: 200, term: 3 });
   const content = await contentOf(await loadState(backend, stateOptions));
   assert.deepEqual(content, await contentOf(leader.loaded));
@@ -77,12 +77,12 @@ test("a complete successor for the log's beginning takes over, and any other is 
   const later = { ...persisted.snapshot, metadata: { ...persisted.snapshot.metadata, index: 201 } };
   const others = [undefined, later];
   for (const snapshot of others) {
-    const kept = await finishReplacement({ persisted: { ...persisted, snapshot } }, deps);
+    const kept = await finishReplacement(snapshot, deps);
     assert.equal(kept, own.live.backend);
     assert.equal(await own.live.backend.completeSuccessor(), undefined);
     await leaveComplete(own.live.backend, leader.live.backend);
   }
-  const backend = await finishReplacement({ persisted }, deps);
+  const backend = await finishReplacement(persisted.snapshot, deps);
   assert.deepEqual(backend.consistentIndex, { index: 200, term: 3 });
   const content = await contentOf(await loadState(backend, stateOptions));
   assert.deepEqual(content, await contentOf(leader.loaded));
@@ -96,17 +96,16 @@ test("a store that is not behind is kept, and unused stores of snapshots are rem
   await storeFiles.receive(200, inPieces(body, 50_000));
   await storeFiles.receive(900, inPieces(body, 50_000));
   own.live.backend.setConsistentIndex({ index: 200, term: 3 });
-  assert.equal(await finishReplacement({ persisted }, deps), own.live.backend);
+  assert.equal(await finishReplacement(persisted.snapshot, deps), own.live.backend);
   assert.deepEqual(await names(), []);
-  const unmarked = { ...persisted, snapshot: undefined };
-  assert.equal(await finishReplacement({ persisted: unmarked }, deps), own.live.backend);
+  assert.equal(await finishReplacement(undefined, deps), own.live.backend);
 });
 
 test("a damaged store of a snapshot is rejected, and it and the member's own store are kept", async () => {
   const { own, body, storeFiles, persisted, deps, names } = await afterCrash();
   const before = await contentOf(own.loaded);
   await storeFiles.receive(200, inPieces(body.subarray(0, body.length / 2), 50_000));
-  await assert.rejects(finishReplacement({ persisted }, deps), { name: "BoltError" });
+  await assert.rejects(finishReplacement(persisted.snapshot, deps), { name: "BoltError" });
   assert.deepEqual(await names(), ["00000000000000c8.snap.db"]);
   assert.deepEqual(await contentOf(own.loaded), before);
 });

@@ -1,7 +1,6 @@
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
-import type { OpenedLog } from "../consensus/opened-log.ts";
 import { successorOfStoreFile } from "../snapshots/make-successor.ts";
 import type { StoreFiles } from "../snapshots/store-files.ts";
 
@@ -21,7 +20,7 @@ interface Replacement {
  * @throws {SnapshotRejectedError | BoltError | RevisionPairError} if the file is damaged, with the store unchanged
  */
 export async function finishReplacement(
-  { persisted: { snapshot } }: Pick<OpenedLog, "persisted">,
+  snapshot: Snapshot | undefined,
   { backend, storeFiles, clock, logger }: Replacement,
 ): Promise<Backend> {
   const isBehind = snapshot !== undefined && backend.consistentIndex.index < snapshot.metadata.index;

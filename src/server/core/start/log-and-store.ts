@@ -18,7 +18,7 @@ import {
 import type { ConsistentIndex } from "../../../store/backend/index.ts";
 import { raftpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
-import { restoreRemedy } from "../repair/data-fault.ts";
+import { restoreRemedy } from "../repair/describe-decision.ts";
 import { StartError } from "./start-error.ts";
 
 interface StoreSide {
@@ -103,7 +103,7 @@ export async function continueAfter(
 }
 
 /** The configuration with the members of a store. */
-function toConfiguration(members: StoreMembers): ConfState {
+export function toConfiguration(members: StoreMembers): ConfState {
   const idsOf = (areLearners: boolean): bigint[] =>
     members.filter(({ isLearner }) => isLearner === areLearners).map(({ id }) => id);
   const confState = { ...emptyConfState, voters: idsOf(false), learners: idsOf(true) };

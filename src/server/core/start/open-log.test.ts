@@ -6,8 +6,8 @@ import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { Metrics } from "../../../platform/host/index.ts";
 import { EntryType } from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
-import { createMemoryBackend } from "../../../store/backend/testing/memory-backend.ts";
 import type { MemberOptions } from "../options/member-options.ts";
+import { findLog, findMisplacement } from "../repair/inspect-log.ts";
 import { expectedMembers, openMemberLog, withTermOf } from "./open-log.ts";
 
 const sha1 = (bytes: Buffer): Buffer => createHash("sha1").update(bytes).digest();
@@ -20,8 +20,7 @@ function settings(fields: Partial<MemberOptions> = {}): MemberOptions {
 
 async function openLog(disk: MemoryDisk, options: MemberOptions, places = dirs) {
   const clock = new ManualClock();
-  const backend = await createMemoryBackend();
-  const deps = { disk, clock, backend, logger: silentLogger, metrics: new Metrics(), sha1 };
+  const deps = { disk, clock, logger: silentLogger, metrics: new Metrics(), sha1 };
   const { identity, persisted, wal } = await openMemberLog(options, deps, places);
   await wal.close();
   return { identity, persisted };
@@ -68,13 +67,14 @@ test("a new WAL interrupted by a crash is created again, if the settings are for
 test("an old WAL in --wal-dir is not used for a restored store", async () => {
   const disk = new MemoryDisk();
   const elsewhere = { ...dirs, wal: "/elsewhere" };
+  const place = { disk, clock: new ManualClock(), dirs: elsewhere, hasBackend: true };
   await openLog(disk, settings(), elsewhere);
-  await openLog(disk, settings(), elsewhere);
+  assert.equal(await findMisplacement(await findLog(place), place), undefined);
   await openLog(disk, settings());
-  await assert.rejects(openLog(disk, settings(), elsewhere), {
-    name: "StartError",
-    message: /a WAL in \/elsewhere \(--wal-dir\) and another one next to the backend, in \/wal;/,
-  });
+  assert.match(
+    JSON.stringify(await findMisplacement(await findLog(place), place)),
+    /a WAL in \/elsewhere \(--wal-dir\) and another one next to the backend, in \/wal"/,
+  );
 });
 
 test("until the log contains the members, they come from the settings or from the cluster to join", async () => {

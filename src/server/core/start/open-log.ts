@@ -1,4 +1,3 @@
-import { dirname, join } from "node:path";
 import { assert, type Clock, type Disk, formatHexId, type Logger } from "../../../platform/base/index.ts";
 import { makeNamesDurable } from "../../../platform/host/index.ts";
 import {
@@ -23,14 +22,13 @@ import {
   openWal,
   SnapshotFiles,
   type SnapshotSave,
-  WalMissingError,
   type WalWrite,
 } from "../../../store/wal/index.ts";
 import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { MemberDeps, MemberDirs, MemberIdentity } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import { StartError } from "./start-error.ts";
+import { type FoundLog, hasFiles } from "../repair/inspect-log.ts";
 
 const { Metadata } = etcdserverpb;
 
@@ -40,22 +38,22 @@ interface LogPlace {
   readonly logger: Logger;
   readonly walDir: string;
   readonly snapDir: string;
-  /** See `OpenWalOptions`. */
-  readonly syncedIndex?: number;
+  /** The WAL as it was just inspected, which saves reading it again. */
+  readonly found?: FoundLog;
   onWrite(write: WalWrite): void;
   readonly onSave?: (save: SnapshotSave) => void;
 }
 
 /**
  * Opens the WAL of the member in this directory, or creates one for a new member.
- * @throws {WalCorruptionError | WalMissingError | WalError | StartError}
+ * @throws {WalCorruptionError | WalError}
  */
 export async function openMemberLog(
   options: MemberOptions,
-  deps: Pick<MemberDeps, "disk" | "clock" | "logger" | "metrics" | "backend" | "sha1"> & Pick<LogPlace, "syncedIndex">,
+  deps: Pick<MemberDeps, "disk" | "clock" | "logger" | "metrics" | "sha1"> & Pick<LogPlace, "found">,
   dirs: MemberDirs,
 ): Promise<OpenedLog> {
-  const { disk, metrics, backend } = deps;
+  const { disk, metrics } = deps;
   const place = {
     ...deps,
     walDir: dirs.wal,
@@ -74,10 +72,8 @@ export async function openMemberLog(
   };
   await disk.makeDirectory(dirs.snap);
   const { sha1, logger } = deps;
-  const log = await openOrCreate(place, {
-    identity: () => deriveIdentity(options, sha1),
-    storeIndex: backend.consistentIndex.index,
-  });
+  const isNew = !(await hasFiles(disk, dirs.wal, ".wal"));
+  const log = await (isNew ? createLog(place, deriveIdentity(options, sha1)) : reopenLog(place));
   if (!isBlank(log.persisted)) return log;
   // The WAL is blank, because it is new or a crash interrupted its creation. In both cases this member has not yet sent
   // anything to the others, so it can safely start from the beginning.
@@ -106,38 +102,7 @@ function beginsCluster(own: MemberIdentity, options: MemberOptions, sha1: Sha1):
   return ids.includes(own.memberId) && computeClusterId(ids, sha1) === own.clusterId;
 }
 
-async function openOrCreate(
-  place: LogPlace,
-  { identity, storeIndex }: { identity(): MemberIdentity; readonly storeIndex: number },
-): Promise<OpenedLog> {
-  const { disk, walDir, snapDir } = place;
-  if (await hasFiles(disk, walDir, ".wal")) {
-    await rejectSecondLog(place);
-    return reopenLog(place);
-  }
-  if (storeIndex > 0) {
-    throw new WalMissingError(`Cannot start: ${walDir} contains no WAL, but the backend is at index ${storeIndex}`);
-  }
-  if (await hasFiles(disk, snapDir, ".snap")) {
-    throw new StartError(
-      `Cannot start: ${snapDir} contains raft snapshots, but ${walDir} contains no WAL; put the WAL back, or restore a snapshot into an empty directory`,
-    );
-  }
-  return createLog(place, identity());
-}
-
-/**
- * Rejects a start with two WALs. A restore puts the WAL next to the backend, and may leave an old one in `--wal-dir`.
- */
-async function rejectSecondLog({ disk, walDir, snapDir }: LogPlace): Promise<void> {
-  const beside = join(dirname(snapDir), "wal");
-  if (beside === walDir || !(await hasFiles(disk, beside, ".wal"))) return;
-  throw new StartError(
-    `Cannot start: there is a WAL in ${walDir} (--wal-dir) and another one next to the backend, in ${beside}; after a restore the latter belongs to the backend: replace the files in ${walDir} with its files`,
-  );
-}
-
-function listMembers(options: MemberOptions, sha1: Sha1): readonly ClusterMember[] {
+export function listMembers(options: MemberOptions, sha1: Sha1): readonly ClusterMember[] {
   return initialMembers(options.initialCluster, { token: options.initialClusterToken, sha1 });
 }
 
@@ -151,11 +116,6 @@ function deriveIdentity(options: MemberOptions, sha1: Sha1): MemberIdentity {
   assert(own !== undefined, "a member of a new cluster is in its initial cluster");
   const ids = members.map(({ id }) => id);
   return { memberId: own.id, clusterId: computeClusterId(ids, sha1) };
-}
-
-async function hasFiles(disk: Disk, dir: string, suffix: ".wal" | ".snap"): Promise<boolean> {
-  if (!(await disk.exists(dir))) return false;
-  return (await disk.readDirectory(dir)).some(({ name }) => name.endsWith(suffix));
 }
 
 /** Whether a WAL contains nothing but its owner's ids. */
@@ -198,9 +158,11 @@ async function reopenLog(place: LogPlace): Promise<OpenedLog> {
   const files = new SnapshotFiles(disk, { dir: place.snapDir, clock, logger, onSave: place.onSave });
   // A snapshot renamed but not synced by a killed process would be used now, and be lost in a power loss.
   await disk.syncDirectory(place.snapDir);
-  const snapshot = await newestSnapshot(disk, files, { dir, clock });
+  const known = place.found?.kind === "usable" ? place.found : undefined;
+  const snapshot = known === undefined ? await newestSnapshot(disk, files, { dir, clock }) : known.snapshot;
   const start = snapshot?.metadata ?? { index: 0, term: 0 };
-  const opened = await openWal(disk, { dir, clock, logger, onWrite, start, syncedIndex: place.syncedIndex });
+  if (known !== undefined) await files.setAsideDamaged(start.index);
+  const opened = await openWal(disk, { dir, clock, logger, onWrite, start, inspected: known?.wal });
   if (opened.repaired !== undefined) {
     logger.warn("repaired the WAL tail after a crash", { ...opened.repaired });
   }

@@ -11,9 +11,8 @@ import { LiveState } from "../state-machine/live-state.ts";
 import { loadState } from "../state-machine/load-state.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { reconcile } from "./log-and-store.ts";
-import { expectedMembers, openMemberLog } from "./open-log.ts";
-import { openState } from "./open-state.ts";
-import { openOrRebuildLog } from "./rebuild-log.ts";
+import { openData } from "./open-data.ts";
+import { expectedMembers } from "./open-log.ts";
 import { removedError } from "./start-error.ts";
 
 /**
@@ -32,21 +31,13 @@ export async function startMember(
   const { forceNewCluster: _forced, recovery: _requested, ...repeatable } = given;
   const options: MemberOptions = repair?.deps.fault === undefined ? given : repeatable;
   const metrics = deps.metrics.etcd;
-  const found = await (repair ? openOrRebuildLog(options, deps, repair) : openMemberLog(options, deps, dirs));
   const storeFiles = new StoreFiles(disk, {
     dir: dirs.snap,
     clock,
     onSync: (tookMs) => metrics.etcd_snap_db_fsync_duration_seconds.observe(tookMs / 1_000),
   });
   const load: RuntimeDeps["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
-  const loaded = await openState(found, {
-    backend: deps.backend,
-    repair,
-    storeFiles,
-    clock,
-    logger,
-    load: (from) => load(from, { pageCacheBytesMax: options.pageCacheBytesMax }),
-  });
+  const { log: found, loaded } = await openData(options, { ...deps, dirs, storeFiles, load });
   const { backend } = loaded;
   const { identity } = found;
   const cluster = new Cluster({
@@ -69,7 +60,7 @@ export async function startMember(
     v2State: () => cluster.v2State(),
     members: () => loaded.membership.members(),
   });
-  await repair?.finish();
+  await repair?.journal.finish();
   const log =
     forced === undefined
       ? reconciled

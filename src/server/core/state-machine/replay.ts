@@ -11,13 +11,15 @@ import { Proposals } from "../consensus/proposals.ts";
 import { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import { LiveState } from "./live-state.ts";
-import { loadState } from "./load-state.ts";
+import { loadState, type StateOptions } from "./load-state.ts";
 
 interface ReplayDeps {
   readonly identity: MemberIdentity;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: EtcdMetrics;
+  /** The settings of the member, if they are known. */
+  readonly options?: Omit<StateOptions, "clock">;
   /** Returns the hash in Base64, for entries of 3.4 members. */
   hashPassword(password: string): Promise<string>;
 }
@@ -43,7 +45,7 @@ export async function replayEntries(
   deps: ReplayDeps,
 ): Promise<{ readonly revision: number; readonly membership: MembershipStore }> {
   const { clock } = deps;
-  const loaded = await loadState(backend, { ...settings, clock });
+  const loaded = await loadState(backend, { ...(deps.options ?? settings), clock });
   const { membership, store } = loaded;
   const cluster = new Cluster({ ...deps, membership, expected: [], ownVersion: etcdVersion });
   const tokens = new SimpleTokens({ clock, ttlMs: 0 });

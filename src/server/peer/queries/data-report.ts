@@ -1,4 +1,5 @@
 // `POST /appliance/data`: a `DataQuery` as JSON. The response is a `DataReport` as JSON, or `"repairing"`.
+// `GET /appliance/data`: the response is a `DataPosition` as JSON.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type Clock, EtcdError, type Logger } from "../../../platform/base/index.ts";
 import { identifyCaller } from "../http/caller.ts";
@@ -15,7 +16,7 @@ import {
 } from "../http/server.ts";
 import { dataHashTimeoutMs, queryRequestBytesMax, queryTimeoutMs } from "../limits.ts";
 import type { RaftEndpointOptions } from "../messages/endpoints.ts";
-import type { DataQuery, DataResponse } from "../port.ts";
+import type { DataPosition, DataQuery, DataResponse, PositionResponse } from "../port.ts";
 
 export const dataReportPath = "/appliance/data";
 
@@ -24,7 +25,9 @@ export async function serveDataReport(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  if (handler.reportData === undefined) throw notFound();
+  if (handler.reportData === undefined || handler.reportPosition === undefined) throw notFound();
+  if (request.method === "GET")
+    return respondJson(response, JSON.stringify(handler.reportPosition(identifyCaller(request))));
   requireMethod(request, response, "POST");
   const query = parseQuery(await readBody(request, { clock, bodies, bytesMax: queryRequestBytesMax }));
   try {
@@ -46,9 +49,14 @@ function parseQuery(body: Buffer): DataQuery {
 }
 
 /** The peer port of a member under repair. To any other request it behaves like a member that is down. */
-export function createRepairingServer(deps: { readonly clock: Clock; readonly logger: Logger }): HttpServer {
+export function createRepairingServer(deps: {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  position(): DataPosition | undefined;
+}): HttpServer {
   const listener: RequestListener = (request, response) => {
-    if (request.url === dataReportPath) respondJson(response, JSON.stringify("repairing" satisfies DataResponse));
+    const body = request.method === "GET" ? deps.position() : ("repairing" satisfies DataResponse);
+    if (request.url === dataReportPath && body !== undefined) respondJson(response, JSON.stringify(body));
     else request.socket.destroy();
   };
   return new HttpServer(listener, { clock: deps.clock, logLimiter: new PeerLogLimiter(deps) });
@@ -73,6 +81,22 @@ export async function fetchDataReport(
     const response = JSON.parse(body.toString()) as DataResponse;
     const isReport = typeof response === "object" && typeof response.members === "string";
     return status === 200 && (isReport || response === "repairing") ? response : "silent";
+  } catch {
+    return "silent";
+  }
+}
+
+/** Requests a member's position. It never rejects: a failed request yields "silent". */
+export async function fetchDataPosition(urls: readonly string[], deps: QueryDeps): Promise<PositionResponse> {
+  try {
+    const { status, body } = await queryAny(deps, urls, { path: dataReportPath, name: urls.join(), pool: "none" });
+    if (status === 404 || status === 405) return "unsupported";
+    const position = JSON.parse(body.toString()) as DataPosition;
+    const { term, last, commit } = position;
+    const isValid = [term, last.index, last.term, commit.index, commit.term, ...position.acceptedIndexes].every(
+      Number.isSafeInteger,
+    );
+    return status === 200 && isValid ? position : "silent";
   } catch {
     return "silent";
   }

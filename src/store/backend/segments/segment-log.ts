@@ -4,6 +4,7 @@ import {
   emptyMarker,
   type Logger,
   MarkerFile,
+  markerNames,
   type ReadOnlyDisk,
 } from "../../../platform/base/index.ts";
 import type { BackendError } from "../backend-error.ts";
@@ -25,7 +26,7 @@ export const segmentBytesDefault = 32 << 20;
 export const segmentRecordsMax = 1 << 17;
 
 /** A file with this name exists while damage is known. It makes the next process verify everything. */
-export const suspectName = "VERIFY";
+export const suspectName = markerNames.verify;
 
 /** Lets garbage collection coordinate with the MVCC store, which buffers new records and refers to blocks. */
 export interface HistoryObserver {

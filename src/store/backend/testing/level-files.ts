@@ -130,7 +130,8 @@ export class LevelFiles {
       await files.#closeHandles();
       // What is not an error of the disk is one of the files' content.
       const failure = error as NodeJS.ErrnoException;
-      if (!/^(ENOSPC|EIO)$/.test(failure.code ?? "")) throw Object.assign(failure, { code: "LEVEL_CORRUPTION" });
+      if (failure.errno === undefined || failure.code === "ENOENT")
+        throw Object.assign(failure, { code: "LEVEL_CORRUPTION" });
       throw error;
     }
     files.#schedule();

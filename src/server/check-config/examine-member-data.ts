@@ -1,0 +1,46 @@
+import { type Finding, withReadRetries } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import {
+  hostDisk,
+  isImportUnfinished,
+  isReplacementUnfinished,
+  keepAliveDuring,
+  memberPaths,
+  RealClock,
+} from "../../platform/host/index.ts";
+import { finding } from "./catalog.ts";
+
+const about = "--data-dir";
+
+/** Reports what a start would do about the WAL and the backend of a stopped member. */
+export async function examineMemberData(settings: Settings): Promise<Finding[]> {
+  const { name, dataDir, walDir, autoRepair: isAutomatic, forceNewCluster: isForced } = settings;
+  const { previewStart } = await import("../core/index.ts");
+  const clock = new RealClock();
+  const place = { clock, disk: withReadRetries(hostDisk(), clock), dirs: memberPaths(dataDir, walDir) };
+  // No member is contacted, so their names suffice.
+  const expected = settings.initialCluster.map((one) => ({
+    id: 0n,
+    name: one.name,
+    peerUrls: [],
+    clientUrls: [],
+    isLearner: false,
+  }));
+  try {
+    // A start first puts other data into place.
+    if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) return [];
+    const preview = await keepAliveDuring(previewStart({ ...place, name, expected, isAutomatic, isForced }));
+    if (preview.kind === "start") return [];
+    const { detail } = preview;
+    if (preview.kind === "repair")
+      return [finding("data-dir-needs-repair", about, { detail, needsOthers: preview.needsOthers })];
+    return [
+      finding(preview.kind === "run" ? "data-dir-damaged" : "data-dir-unusable", about, {
+        detail,
+        remedy: preview.remedy,
+      }),
+    ];
+  } catch (error) {
+    return [finding("data-dir-unreadable", about, { reason: (error as Error).message })];
+  }
+}

@@ -1,0 +1,81 @@
+// The texts of a decision, for the log, the status line, doctor and `--check-config`.
+import { dirname } from "node:path";
+import { type DataCondition, humanBytes, shellQuote } from "../../../platform/base/index.ts";
+import type { MemberDirs } from "../options/member-deps.ts";
+import type { LocalFacts, Obstacle, Remedy } from "./facts.ts";
+import { consentPath, historyPath } from "./repair-journal.ts";
+import { formatNames } from "./survey.ts";
+
+export type DataStatus = Omit<DataCondition, "repairs">;
+
+export const restoreRemedy = "restore a backup: etcdctl restore --latest";
+
+interface RemedyContext extends Pick<LocalFacts, "others"> {
+  readonly name: string;
+  readonly dirs: MemberDirs;
+}
+
+export function describeFaults({ log, backend }: Pick<LocalFacts, "log" | "backend">): string {
+  return [...new Set([log, backend].flatMap((part) => ("cause" in part ? part.cause : [])))].join("; ");
+}
+
+export function describeObstacle(
+  { kind, obstacle: { reason, remedy } }: { readonly kind: "run" | "wait" | "refuse"; readonly obstacle: Obstacle },
+  context: RemedyContext & LocalFacts,
+): DataStatus {
+  const { log } = context;
+  const cause = describeFaults(context);
+  const isCuttable = log.kind === "damaged" && log.opens && remedy.kind === "accept-loss";
+  const note = isCuttable ? "; with ETCD_AUTO_REPAIR=false, a member always cuts off a damaged end of its WAL" : "";
+  const text = formatRemedy(remedy, context) + note;
+  if (remedy.kind === "allow-repairs") return { state: "failing-disk", detail: `${reason}: ${cause}`, remedy: text };
+  const waiting = remedy.kind === "enable-repair" ? "diverged" : "repairing";
+  return {
+    state: kind === "wait" ? waiting : "damaged",
+    detail: [cause, reason].filter(Boolean).join("; "),
+    remedy: text,
+  };
+}
+
+export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
+  const { name, dirs, others } = context;
+  switch (remedy.kind) {
+    case "text":
+      return remedy.text;
+    case "restart":
+      return "rebuild its backend: systemctl restart etcd";
+    case "replace": {
+      const endpoints = others.flatMap(({ clientUrls }) => clientUrls).join() || "<client URL of another member>";
+      return `replace the member: systemctl stop etcd && etcdctl init --replace ${name} --endpoints ${endpoints}`;
+    }
+    case "replace-or-salvage":
+      return `if other members have a quorum, ${formatRemedy({ kind: "replace" }, context)}; otherwise ${formatRemedy({ kind: "salvage", at: undefined }, context)}`;
+    case "allow-repairs":
+      return `change the disk and ${formatRemedy({ kind: "replace" }, context)}; or allow further repairs: rm ${shellQuote(historyPath(dirs))} && systemctl restart etcd`;
+    case "enable-repair":
+      return "set ETCD_AUTO_REPAIR=true, and run: systemctl restart etcd";
+    case "doctor":
+      return "fix the faults of the other members: etcdctl doctor --cluster";
+    case "free-space":
+      return `make sure that ${humanBytes(remedy.bytes)} are free on the disk of ${dirs.store}`;
+    case "start":
+      return `start ${formatNames(remedy.members)}; if that is impossible, ${formatRemedy(remedy.otherwise, context)}`;
+    case "accept-loss":
+      return `continue without any writes after log index ${remedy.index} that cannot be read: on ${name}, run: touch ${shellQuote(consentPath(dirs, remedy.index))}`;
+    case "recover":
+      return `continue without the other members and any writes after log index ${remedy.index}: on ${formatNames([remedy.at])}, run: etcdctl cluster recover`;
+    case "salvage":
+      return `${formatSalvage(remedy, context)}; or ${restoreRemedy}`;
+  }
+}
+
+function formatSalvage({ at }: Remedy & { readonly kind: "salvage" }, { name, dirs, others }: RemedyContext): string {
+  const intent = "salvage the undamaged keys, with a list of the lost ones";
+  // Only the member itself knows its directories.
+  if (at !== undefined)
+    return `${intent}: on ${formatNames([at])}, run the command that "systemctl status etcd" shows there`;
+  const member = dirname(dirs.snap);
+  const note = others.length === 0 ? "" : " (if members are lost, name the remaining ones with --initial-cluster)";
+  const walFlag = dirs.wal === `${member}/wal` ? "" : ` --wal-dir ${shellQuote(dirs.wal)}`;
+  return `${intent}: on ${name}, run: systemctl stop etcd && etcdutl snapshot salvage ${shellQuote(dirname(member))} salvaged.db${walFlag} && etcdctl restore salvaged.db${note}`;
+}

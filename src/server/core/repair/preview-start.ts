@@ -1,0 +1,29 @@
+import { decide } from "./decide.ts";
+import { describeFaults, describeObstacle } from "./describe-decision.ts";
+import type { Facts } from "./facts.ts";
+import { inspectData } from "./inspect-data.ts";
+import type { DataPlace } from "./inspect-log.ts";
+import { repairsMaxDefault } from "./limits.ts";
+import { RepairJournal } from "./repair-journal.ts";
+
+type Preview =
+  | { readonly kind: "start" }
+  | { readonly kind: "repair"; readonly detail: string; readonly needsOthers: boolean }
+  | { readonly kind: "run" | "wait" | "refuse"; readonly detail: string; readonly remedy: string };
+
+/** What a start would do with the data of a stopped member. It changes nothing, and contacts no other member. */
+export async function previewStart(
+  deps: DataPlace &
+    Pick<Facts, "isAutomatic" | "isForced"> & { readonly name: string; readonly expected: Facts["others"] },
+): Promise<Preview> {
+  const journal = new RepairJournal(deps);
+  await journal.load();
+  if (journal.pending?.install !== undefined)
+    return { kind: "repair", detail: journal.pending.cause, needsOthers: false };
+  const found = { ...deps, ...(await inspectData({ ...deps, journal, fault: undefined })) };
+  const isDiskFailing = journal.recent.length >= repairsMaxDefault;
+  const decision = decide({ ...found, isDiskFailing, isRunning: false, failures: {}, cluster: undefined });
+  if ("obstacle" in decision) return { kind: decision.kind, ...describeObstacle(decision, found) };
+  const detail = describeFaults(found);
+  return detail === "" ? { kind: "start" } : { kind: "repair", detail, needsOthers: decision.kind === "survey" };
+}

@@ -1,0 +1,88 @@
+import { decodePayload } from "../../../src/server/core/index.ts";
+import { deleteOf, putOf, rangeOf } from "../../support/history/messages.ts";
+import { SimulationFailure } from "../cluster/failure.ts";
+import { chance } from "../world/dice.ts";
+import type { Machine } from "../world/machine.ts";
+import type { Site } from "./site.ts";
+
+const anything = "any value";
+
+interface Write {
+  /** Undefined for a delete. */
+  readonly value: string | undefined;
+  /** Set while the write must survive. Its entry is at or before this index. */
+  acknowledgedAt: number | undefined;
+}
+
+/**
+ * Writes and reads keys, and knows what each may contain. Unlike a check of linearizability, it can allow for exactly
+ * the loss that an operator's command has announced. The writes to one key must not overlap.
+ */
+export class Ledger {
+  operations = 0;
+  readonly #site: Site;
+  readonly #writes = new Map<string, Write[]>();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  get keys(): string[] {
+    return [...this.#writes.keys()];
+  }
+
+  /** @returns whether the write was acknowledged */
+  async write(machine: Machine, key: string): Promise<boolean> {
+    const { random, plan, connection } = this.#site;
+    const value = chance(random, 100) ? undefined : `${key} ${this.operations}`.padEnd(plan.valueBytesMin, ".");
+    const write: Write = { value, acknowledgedAt: undefined };
+    this.operations++;
+    const response = await connection.call(machine, async (member) => {
+      this.#historyOf(key).push(write);
+      if (value === undefined) await member.kv.deleteRange(deleteOf({ kind: "delete", key, end: "" }));
+      else await member.kv.put(putOf({ kind: "put", key, value, lease: 0n }));
+      return member.raft.committedIndex;
+    });
+    if (response.kind === "answered") write.acknowledgedAt = response.result;
+    return response.kind === "answered";
+  }
+
+  /** @returns whether there was a response. @throws {SimulationFailure} if it was wrong */
+  async read(machine: Machine, key: string): Promise<boolean> {
+    const request = rangeOf({ kind: "range", key, end: "", revision: 0, serializable: false });
+    this.operations++;
+    const response = await this.#site.connection.call(machine, async ({ kv }) => {
+      const [payload] = (await kv.range(request)).payloads;
+      return payload && decodePayload(payload).value.toString();
+    });
+    if (response.kind !== "answered") return false;
+    const writes = this.#historyOf(key);
+    const last = writes.findLast(({ acknowledgedAt }) => acknowledgedAt !== undefined)!;
+    if (last.value === anything) return true;
+    // A write without a response may take effect at any later time.
+    if (writes.some((one) => one.value === response.result && (one === last || one.acknowledgedAt === undefined)))
+      return true;
+    const detail = `${machine.name} has ${response.result?.slice(0, 20)} in ${key}; ${last.value?.slice(0, 20)} was acknowledged at index ${last.acknowledgedAt}`;
+    throw new SimulationFailure("reads return the last acknowledged write", detail);
+  }
+
+  /** An operator has given up the writes after this index. */
+  giveUp(index: number): void {
+    for (const write of [...this.#writes.values()].flat())
+      if (write.acknowledgedAt! > index) write.acknowledgedAt = undefined;
+  }
+
+  /** The cluster was restored from a salvage, whose report has listed these keys as lost or uncertain. */
+  restore({ listed, mayLackKeys }: { readonly listed: ReadonlySet<string>; readonly mayLackKeys: boolean }): void {
+    for (const [key, writes] of this.#writes) {
+      for (const write of writes) write.acknowledgedAt &&= 0;
+      if (listed.has(key)) writes.push({ value: anything, acknowledgedAt: 0 });
+      else if (mayLackKeys) writes.push({ value: undefined, acknowledgedAt: undefined });
+    }
+  }
+
+  #historyOf(key: string): Write[] {
+    if (!this.#writes.has(key)) this.#writes.set(key, [{ value: undefined, acknowledgedAt: 0 }]);
+    return this.#writes.get(key)!;
+  }
+}

@@ -1,0 +1,132 @@
+import { writeFile } from "../../../src/platform/base/index.ts";
+import { recoveryMarkerPath } from "../../../src/platform/host/index.ts";
+import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
+import { SimulationFailure } from "../cluster/failure.ts";
+import { LogChecker } from "../cluster/log-checker.ts";
+import { numberOf, peerUrlOf } from "../cluster/plan.ts";
+import { pick } from "../world/dice.ts";
+import type { Machine } from "../world/machine.ts";
+import type { Ledger } from "./ledger.ts";
+import { salvageAndRestore } from "./salvage.ts";
+import type { Site } from "./site.ts";
+
+const { AlarmAction, AlarmRequest } = etcdserverpb;
+
+/** Runs the commands that members print, and knows nothing else about their state. */
+export class Operator {
+  readonly #site: Site;
+  readonly #ledger: Ledger;
+  readonly #installed = new Set<bigint>();
+  readonly #givenUp = new Set<bigint | undefined>();
+
+  constructor(site: Site, ledger: Ledger) {
+    this.#site = site;
+    this.#ledger = ledger;
+  }
+
+  /** Follows the remedy of any one member. @throws {SimulationFailure} if none has one */
+  async followRemedy(): Promise<void> {
+    const { machines, random, trace, count } = this.#site;
+    const all = machines.map((machine) => ({ machine, remedy: this.#readRemedy(machine) }));
+    // These refer to the remedy of another member.
+    const direct = all.filter(({ remedy }) => remedy !== "" && !/etcdctl doctor|shows there/.test(remedy));
+    const { running } = machines[0]!;
+    // The recovery has not taken place. Its command would have failed, and doctor names it for any lost quorum.
+    if (
+      direct.length === 0 &&
+      machines.length === 1 &&
+      running !== undefined &&
+      running.member.status.peers.length > 1
+    ) {
+      return this.recover(machines[0]!, running.member.raft.lastIndex);
+    }
+    if (direct.length === 0) throw new SimulationFailure("a member prints a remedy", this.describe());
+    const { machine, remedy } = pick(random, direct);
+    trace.add(`operator follows ${machine.name}: ${remedy}\n${this.describe()}`);
+    const [, index, name] = /after log index (\d+).*: on (m\d+), run/.exec(remedy) ?? [];
+    const hasQuorum = machines.some((one) => one.running?.member.raft.isLeader);
+    const applicable = hasQuorum ? remedy : remedy.replace(/if other members have a quorum.*; otherwise/, "");
+    const command = /touch|cluster recover|init --replace|snapshot salvage|systemctl restart/.exec(applicable)?.[0];
+    count(`remedy: ${command}`);
+    if (command === "touch") {
+      this.#giveUp(Number(index));
+      await this.#write(machine, /touch ([^ ;]+)/.exec(remedy)![1]!, "");
+    } else if (command === "cluster recover") await this.recover(this.#site.find(name!)!, Number(index));
+    else if (command === "init --replace") this.#site.retire(machine);
+    else if (command === "snapshot salvage")
+      await salvageAndRestore(machine, { site: this.#site, ledger: this.#ledger });
+    else if (command === "systemctl restart") await this.#restart(machine);
+    else throw new SimulationFailure("a remedy is a command", remedy);
+  }
+
+  describe(): string {
+    const describe = (one: Machine): string =>
+      `${one.name} (${one.running ? "runs" : "down"}): ${one.condition?.detail} => ${this.#readRemedy(one)}`;
+    return this.#site.machines.map(describe).join("\n");
+  }
+
+  /** Like `etcdctl cluster recover`. If its request is lost, the survivor is left without a quorum. */
+  async recover(survivor: Machine, index: number): Promise<void> {
+    const { machines, loop } = this.#site;
+    for (const machine of machines.filter((one) => one !== survivor)) {
+      this.#givenUp.add(machine.id);
+      this.#site.retire(machine);
+    }
+    await loop.sleep(3_000);
+    this.#giveUp(index);
+    if (survivor.running === undefined) return;
+    const { lastTerm, lastIndex } = survivor.running.member.raft;
+    await this.#write(
+      survivor,
+      recoveryMarkerPath("/data"),
+      JSON.stringify({ lastTerm, lastIndex, expiresAtMs: 2 ** 50 }),
+    );
+    await this.#restart(survivor);
+  }
+
+  /** One step towards the planned members. @returns whether the cluster has them */
+  async resize(): Promise<boolean> {
+    const site = this.#site;
+    const response = await site.connection.call(pick(site.random, site.machines), async (member) => {
+      const { members: api, clusterId } = member;
+      const members = await api.list({ linearizable: true });
+      // `cluster recover` does this too.
+      for (const { memberId, alarm } of member.alarms.replicated().filter((one) => this.#givenUp.has(one.memberId))) {
+        await member.alarms.request(AlarmRequest.create({ action: AlarmAction.DEACTIVATE, memberId, alarm }));
+      }
+      const lost = members.find(({ peerUrls }) => site.find(`m${numberOf(peerUrls[0]!)}`) === undefined);
+      const learner = members.find(({ isLearner }) => isLearner);
+      if (lost?.name === "" && lost.isLearner && !this.#installed.has(lost.id)) {
+        this.#installed.add(lost.id);
+        site.add(numberOf(lost.peerUrls[0]!), { clusterId, memberId: lost.id, members }).switchOn();
+      } else if (lost !== undefined) await api.remove(lost.id);
+      else if (learner !== undefined && members.length <= site.plan.memberCount) await api.promote(learner.id);
+      else if (members.length >= site.plan.memberCount + site.learners) return true;
+      else await api.add({ peerUrls: [peerUrlOf(site.takeNumber())], isLearner: true });
+      return false;
+    });
+    return response.kind === "answered" && response.result;
+  }
+
+  #readRemedy(machine: Machine): string {
+    return machine.condition?.remedy || (machine.running === undefined && this.#site.refusals.get(machine)) || "";
+  }
+
+  #giveUp(index: number): void {
+    this.#ledger.giveUp(index);
+    this.#site.log = new LogChecker();
+  }
+
+  /** The simulated disk takes its time from the member's process, which may have exited. */
+  async #write({ disks }: Machine, path: string, text: string): Promise<void> {
+    disks.files.configure({});
+    await writeFile(disks.files, path, Buffer.from(text));
+    disks.setConditions(disks.conditions);
+  }
+
+  async #restart(machine: Machine): Promise<void> {
+    machine.crash("process");
+    await this.#site.loop.sleep(10);
+    machine.switchOn();
+  }
+}
