@@ -261,6 +261,18 @@ export class ClusterAccess {
     });
   }
 
+  /** A member disarms the CORRUPT alarm that it has raised for its own data, but cannot once it has been removed. */
+  async disarmRemoved(): Promise<void> {
+    const { AlarmAction, AlarmRequest, AlarmType } = etcdserverpb;
+    const { alarms } = await this.call(Alarm, AlarmRequest.create({ action: AlarmAction.GET }));
+    for (const { memberId, alarm } of alarms) {
+      // ID 0 stands for the whole cluster.
+      if (alarm !== AlarmType.CORRUPT || memberId === 0n) continue;
+      if ((await this.members()).some(({ id }) => id === memberId)) continue;
+      await this.call(Alarm, AlarmRequest.create({ action: AlarmAction.DEACTIVATE, memberId, alarm }));
+    }
+  }
+
   /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {AdminError} */
   waitForRestart(member: MemberReport, startedAtSeconds: number, timeoutMs: number): Promise<ProcessInfo> {
     return pollUntil({

@@ -194,6 +194,7 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
           throw new Error("it has not started as the only member yet");
         },
       });
+      await disarmLost(context);
       const [member] = await access.waitUntilHealthy(options.waitMs);
       return `it is the leader, at revision ${member!.status!.header!.revision}`;
     },
@@ -231,6 +232,11 @@ async function stopForcing({ settings, settingsFile }: RecoverOptions): Promise<
   if (settings.forceNewCluster) await changeSettings(settingsFile, new Map([["ETCD_FORCE_NEW_CLUSTER", "false"]]));
 }
 
+function disarmLost({ access, options }: Pick<Context, "access" | "options">): Promise<boolean> {
+  const poll = (): Promise<boolean> => access.disarmRemoved().then(() => true);
+  return pollUntil({ what: "the recovered cluster to serve requests", timeoutMs: options.waitMs, poll });
+}
+
 async function isAlone(settings: Settings): Promise<boolean> {
   const tls = getPeerTls(settings);
   for (const peerUrl of localPeerUrls(settings)) {
@@ -252,6 +258,7 @@ function writeClusterStep({ access, appliances, options }: Context): Step {
       await stopForcing(options);
       // An interrupted run may have added a survivor that has not started yet.
       const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
+      await disarmLost({ access, options });
       await access.waitUntilHealthy(options.waitMs, isAwaited);
       await changeSettings(file, settings);
       return undefined;

@@ -5,13 +5,15 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { dataDirLockName, tryLock } from "../../../src/platform/host/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { appendGarbage, awaitCondition } from "../../server/repair/repairs.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
+import { get, put } from "../../support/cluster/requests.ts";
 import { Conversation } from "../../support/command.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 
-const { PutRequest } = etcdserverpb;
+const { AlarmAction, AlarmRequest, AlarmType, PutRequest } = etcdserverpb;
 const { Put } = services["etcdserverpb.KV"];
 
 test("the most up-to-date survivor continues with all data, and the other one rejoins", async (t) => {
@@ -126,4 +128,35 @@ test("a run continues if the restart that an interrupted run requested takes eff
   const { exit, stdout, stderr } = await again.end(60_000);
   assert.equal(exit, 0, stderr + stdout);
   assert.doesNotMatch(stdout, /restart it there/);
+});
+
+test("the recovery that a waiting member names works, although a lost member has left an alarm", async (t) => {
+  const machines = await Machines.open(t);
+  const [m1, m2, m3] = [await machines.add("m1"), await machines.add("m2"), await machines.add("m3")];
+  for (const member of machines.members) {
+    machines.writeSettings(member);
+    member.start();
+  }
+  await machines.ready();
+  await put(m1, ["key", "kept"]);
+  await m2.stop();
+  const { Alarm } = services["etcdserverpb.Maintenance"];
+  await put(m1, ["later", "1"]);
+  await m1.client.ask(
+    Alarm,
+    AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId: m3.id, alarm: AlarmType.CORRUPT }),
+  );
+  await m3.kill();
+  appendGarbage(m2);
+  m2.start();
+  await awaitCondition(m2, ({ remedy }) => /^start m3; .* on m1, run: etcdctl cluster recover$/.test(remedy));
+  const recovering = new Operator(t, {}).begin("cluster", "recover", "--yes", "--file", machines.fileOf("m1"));
+  await recovering.until(/restart it there/, 60_000);
+  await m1.stop();
+  m1.start();
+  const { exit, stderr, stdout } = await recovering.end(60_000);
+  assert.equal(exit, 0, stderr + stdout);
+  await put(m1, ["after", "1"]);
+  assert.equal(await get(m1, "key"), "kept");
+  await m2.logShows(/permanently removed/, 0);
 });
