@@ -18,7 +18,9 @@ async function openDatabase(t: TestContext): Promise<LevelDatabase> {
   const level = new Level<Buffer, Buffer>(path, { keyEncoding: "buffer", valueEncoding: "buffer" });
   assert.ok(isDatabase(level));
   await level.open(tuning);
-  const database = new LevelDatabase(level, { path, tuning, disk: hostDisk(), clock: new ManualClock() });
+  // Without a system call, a reopening has begun by the next iteration of the event loop.
+  const disk = { ...hostDisk(), freeBytes: async () => 2 ** 40 };
+  const database = new LevelDatabase(level, { path, tuning, disk, clock: new ManualClock() });
   const pairs = ["a", "b", "c"].map((key) => ({ type: "put" as const, key: bytes(key) }));
   await database.batch(
     pairs.map((pair) => ({ ...pair, value: bytes("v") })),
@@ -35,7 +37,7 @@ test("a reopened database is complete, and reads and iterations around that time
   const early = database.iterate(all);
   assert.equal((await early.nextv(1)).length, 1);
   const recovered = database.recover(1_000);
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  await new Promise((resolve) => setImmediate(resolve));
   const late = database.iterate(all);
   const read = database.get(bytes("b"));
   assert.equal((await early.nextv(10)).length, 2, "a running iteration is waited for");

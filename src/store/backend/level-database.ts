@@ -163,7 +163,7 @@ export class LevelDatabase implements LevelPort {
 
   async #recover(bytes: number): Promise<boolean> {
     const { path, tuning, disk } = this.#options;
-    if ((await this.#options.disk.freeBytes(path)) < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
+    if ((await disk.freeBytes(path)) < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
     this.#reopening ??= Promise.withResolvers<void>();
     let isStillFull = false;
     try {
