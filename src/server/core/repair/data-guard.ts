@@ -1,4 +1,5 @@
 import { assert, EtcdError, isUnreadable } from "../../../platform/base/index.ts";
+import { hasV2Keys } from "../../../store/v2store/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { DataPosition } from "../../peer/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
@@ -179,13 +180,15 @@ export class DataGuard {
     const { repair, state, cluster, log } = this.#deps;
     const { sources } = repair.deps;
     const lastIndex = (await log.files.newestIndex()) ?? 0;
+    // Without a snapshot no entry is examined: see `writesV2Key`.
+    const mayBeMigrated = lastIndex === 0 && (await hasV2Keys(state.backend).catch(() => true));
     const own: Facts = {
       log: { kind: "intact" },
       position: this.#deps.position(),
       others: this.#others,
       ...repair.policy,
       backend: { kind: "damaged", cause, opens: true },
-      replayable: await findReplayable(repair.deps, lastIndex),
+      replayable: mayBeMigrated ? undefined : await findReplayable(repair.deps, lastIndex),
       backendBytes: state.store.sizeBytes,
       freeBytes: await findRepairSpace(repair.deps),
       isForced: false,
