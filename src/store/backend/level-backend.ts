@@ -15,12 +15,14 @@ import { Batch, bucketBounds, LateChange, overlay, type PendingChange, storedKey
 import { BatchWriter, type FullListeners } from "./batch-writer.ts";
 import type { Checksums } from "./checksums.ts";
 import { isDamage } from "./damage.ts";
-import { isSegment } from "./database-files.ts";
+import { isLog, isSegment } from "./database-files.ts";
 import type { Databases, OpenDatabase } from "./databases.ts";
-import type { LevelIterator, LevelPort } from "./level-port.ts";
+import type { LevelIterator, LevelPort, StoredBounds } from "./level-port.ts";
 import { type LoadedDatabase, loadDatabase } from "./load-database.ts";
 import { mergedIterator } from "./merged-iterator.ts";
 import { encodePosition } from "./position.ts";
+import { renewCurrent } from "./recovery/repair-database.ts";
+import { DamagedFileError } from "./recovery/verify-tables.ts";
 import { GarbageCollector } from "./segments/garbage-collector.ts";
 import type { HistoryView } from "./segments/history-view.ts";
 import type { SegmentLog } from "./segments/segment-log.ts";
@@ -333,11 +335,15 @@ export class LevelBackend implements Backend {
       this.#assertUsable();
       throw cause;
     }
+    await this.#compactLevel({ gte: Buffer.from([0]), lt: Buffer.from([0xff]) });
+  }
+
+  async #compactLevel(bounds: StoredBounds): Promise<void> {
     // LevelDB begins a new log for a compaction, even after an empty one. After a power failure an empty log cannot be
     // distinguished from one that has lost its content, and later logs would be discarded. So each log gets a batch.
     await this.#levelCompactions.run(async () => {
       await this.#writes.run(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true }));
-      await this.#level.compact({ gte: Buffer.from([0]), lt: Buffer.from([0xff]) });
+      await this.#level.compact(bounds);
     });
   }
 
@@ -366,13 +372,26 @@ export class LevelBackend implements Backend {
   }
 
   async #verifyLevel(disk: ReadOnlyDisk): Promise<void> {
+    const verify = async (): Promise<void> => this.#databases.options.engine.verify?.(disk, this.#path);
     try {
-      await this.#databases.options.engine.verify?.(disk, this.#path);
+      await verify().catch((error: unknown) => this.#renewFile(error).then(verify));
     } catch (error) {
       this.#assertUsable();
       if (isDamage(error)) this.history.verdicts.add(levelPart, error as Error);
       throw error;
     }
+  }
+
+  /** Replaces a damaged file whose content the open database has in memory. @throws the error for any other file */
+  async #renewFile(error: unknown): Promise<void> {
+    const name = error instanceof DamagedFileError ? error.fileName : "";
+    if (!isLog(name) && name !== "CURRENT") throw error;
+    this.#assertUsable();
+    const { disk, logger } = this.#databases.options;
+    logger?.warn("replacing a damaged file of the backend", { error: (error as Error).message });
+    // No table has keys in this range, so only the log is converted.
+    if (isLog(name)) await this.#compactLevel({ gte: Buffer.from([0xfe]), lt: Buffer.from([0xff]) });
+    else await this.#fileWrites.run(() => renewCurrent(disk, this.#path));
   }
 
   diskBytes(): Promise<number> {

@@ -4,8 +4,9 @@ import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { etcdutlOutput } from "../../bin/etcdutl/etcdutl.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { fill, putRejection, remove } from "../../support/cluster/requests.ts";
+import { fill, put, putRejection, remove } from "../../support/cluster/requests.ts";
 import { runCommand } from "../../support/command.ts";
 import { damageBackend, flipBit, listFiles } from "../../support/data-faults.ts";
 import { ownCommand } from "../../support/own-command.ts";
@@ -118,5 +119,26 @@ test("a forced start of the last survivor does not wait for the lost members", a
     for (const member of cluster.members) await member.kill();
     for (const path of listFiles(m1.dataDir, ".seg")) rmSync(path);
     assert.match(await awaitRefusal(m1, ["--force-new-cluster"]), /etcdutl snapshot salvage/);
+  });
+});
+
+test("a running member replaces a damaged log or CURRENT of LevelDB from its memory", async () => {
+  await withData([appliance], async (_, [m1]) => {
+    await shortenLog(m1);
+    await put(m1, ["in the log", "1"]);
+    const log = listFiles(m1.dataDir, ".log").at(-1)!;
+    await eventually("the backend has committed", async () => readFileSync(log).includes("in the log"));
+    const [from, current] = [m1.logEnd, join(m1.dataDir, "member/store/CURRENT")];
+    flipBit(log, 10);
+    await eventually("the log is replaced", async () => !existsSync(log));
+    const scrubs = async () => /checks_total{[^}]*scrub.*/.exec((await m1.get("/metrics"))!.body)?.[0];
+    const before = await scrubs();
+    await eventually("that scrub has ended", async () => (await scrubs()) !== before);
+    flipBit(current, 0);
+    await eventually("CURRENT is replaced", async () => readFileSync(current).includes("MANIFEST"));
+    await m1.kill();
+    m1.start();
+    await awaitRepairs(m1, 0);
+    assert.doesNotMatch(m1.log.slice(from), /not intact/);
   });
 });

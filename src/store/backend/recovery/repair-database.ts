@@ -91,3 +91,9 @@ async function truncate(disk: Disk, path: string, length: number): Promise<void>
     await file.close();
   }
 }
+
+/** Writes CURRENT of an open database again. */
+export async function renewCurrent(disk: Disk, path: string): Promise<void> {
+  const files = await findLiveFiles(disk, path);
+  if (files !== undefined) await writeFile(disk, `${path}/CURRENT`, Buffer.from(`${files.manifest.name}\n`));
+}

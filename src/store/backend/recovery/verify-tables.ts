@@ -8,31 +8,42 @@ import { findRecordDamage } from "./log-records.ts";
 import { readManifest } from "./manifest.ts";
 import { findDamage } from "./table.ts";
 
+/** One of LevelDB's files fails its checksums, or cannot be read. */
+export class DamagedFileError extends BackendError {
+  readonly fileName: string;
+
+  constructor(path: string, reason: string, options?: ErrorOptions) {
+    super("corrupt", `${path} ${reason}`, options);
+    this.fileName = path.slice(path.lastIndexOf("/") + 1);
+  }
+}
+
 /** Verifies the tables of a closed database. @throws {BackendError} "corrupt" */
 export async function verifyTables(disk: ReadOnlyDisk, path: string): Promise<void> {
   for (const { name } of (await findLiveFiles(disk, path))?.tables ?? []) {
-    if (!(await verifyFile(disk, { path, name }))) throw damaged(`${path}/${name} is missing`);
+    if (!(await verifyFile(disk, { path, name }))) throw new DamagedFileError(`${path}/${name}`, "is missing");
   }
 }
 
 /**
- * Verifies CURRENT, the manifest, the tables and the logs of an open database, which may append to files and replace
- * them meanwhile.
+ * Verifies CURRENT, the manifest, the tables and the logs of an open database, in this order. It may append to files
+ * and replace them meanwhile.
  * @throws {BackendError} "corrupt"
  */
 export async function verifyOpenDatabase(disk: ReadOnlyDisk, path: string): Promise<void> {
   for (const name of await listCurrentFiles(disk, path)) {
     if (await verifyFile(disk, { path, name })) continue;
     // A file is removed only after the manifest has dropped it.
-    if ((await listCurrentFiles(disk, path)).includes(name)) throw damaged(`${path}/${name} is missing`);
+    if ((await listCurrentFiles(disk, path)).includes(name))
+      throw new DamagedFileError(`${path}/${name}`, "is missing");
   }
 }
 
 async function listCurrentFiles(disk: ReadOnlyDisk, path: string): Promise<string[]> {
   for (let missing: string | undefined; ; ) {
     const name = parseCurrent(await readIfExists(disk, `${path}/CURRENT`));
-    if (name === undefined) throw damaged(`${path}/CURRENT is damaged or missing`);
-    if (name === missing) throw damaged(`${path}/${name} is missing`);
+    if (name === undefined) throw new DamagedFileError(`${path}/CURRENT`, "is damaged or missing");
+    if (name === missing) throw new DamagedFileError(`${path}/${name}`, "is missing");
     const bytes = await readIfExists(disk, `${path}/${name}`);
     if (bytes === undefined) {
       // The database gets a new manifest when it is reopened after a full disk.
@@ -40,9 +51,10 @@ async function listCurrentFiles(disk: ReadOnlyDisk, path: string): Promise<strin
       continue;
     }
     const manifest = readManifest(bytes, () => true);
-    if (manifest === undefined || findRecordDamage(bytes) !== undefined) throw damaged(`${path}/${name} is damaged`);
+    if (manifest === undefined || findRecordDamage(bytes) !== undefined)
+      throw new DamagedFileError(`${path}/${name}`, "is damaged");
     const { tables, logs } = selectFiles(manifest, await listContent(disk, path));
-    return [...logs, ...tables.map((table) => table.name)];
+    return [...tables.map((table) => table.name), ...logs];
   }
 }
 
@@ -52,17 +64,13 @@ async function verifyFile(disk: ReadOnlyDisk, { path, name }: { path: string; na
   if (bytes === undefined) return false;
   const offset = isTable(name) ? findDamage(bytes) : findRecordDamage(bytes);
   freeBuffer(bytes);
-  if (offset !== undefined) throw damaged(`${path}/${name} is damaged at offset ${offset}`);
+  if (offset !== undefined) throw new DamagedFileError(`${path}/${name}`, `is damaged at offset ${offset}`);
   return true;
 }
 
 function readIfExists(disk: ReadOnlyDisk, path: string): Promise<Buffer | undefined> {
   return disk.readFile(path).catch((cause: Error) => {
     if (isMissingFile(cause)) return undefined;
-    throw isUnreadable(cause) ? damaged(`${path} is damaged: ${cause.message}`, { cause }) : cause;
+    throw isUnreadable(cause) ? new DamagedFileError(path, `is damaged: ${cause.message}`, { cause }) : cause;
   });
-}
-
-function damaged(message: string, options?: ErrorOptions): BackendError {
-  return new BackendError("corrupt", message, options);
 }
