@@ -9,7 +9,7 @@ import { spareLoopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { fill } from "../../support/cluster/requests.ts";
+import { fill, preventReplay } from "../../support/cluster/requests.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
@@ -24,15 +24,16 @@ test("members swap addresses while all are down, interrupted after every change"
   const list = members.map(({ initialEntry }) => initialEntry).join(",");
   for (const member of members) {
     machines.writeSettings(member);
-    appendFileSync(machines.fileOf(member.name), "ETCD_SNAPSHOT_COUNT=20\n");
+    appendFileSync(machines.fileOf(member.name), "ETCD_SNAPSHOT_COUNT=20\nETCD_ENABLE_V2=true\n");
     member.start(["--initial-cluster", list]);
   }
   await machines.ready();
+  await preventReplay(members[0]!);
   await fill(members[0]!, { puts: 300, prefix: "key ", value: "x".repeat(1_000) });
   const load = await Load.start(machines);
   await load.goesOn();
   await Promise.all(members.map((member) => member.kill()));
-  // Its log does not begin at the first entry, so only the others have what it needs.
+  // Its WAL cannot be replayed, so only the others have what it needs.
   await rm(join(members[2]!.dataDir, "data/member/store"), { recursive: true });
 
   const [first, second, third] = machines.hosts as [string, string, string];

@@ -145,3 +145,10 @@ export async function fill(
   };
   await Promise.all(Array.from({ length: atOnce }, lane));
 }
+
+/** Members must fetch a lost backend once this v2 write is before their snapshot. It needs `--enable-v2`. */
+export async function preventReplay({ clientUrl }: ClusterMember): Promise<void> {
+  const response = await fetch(`${clientUrl}/v2/keys/key?value=1`, { method: "PUT" });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`cannot write a v2 key: ${text}`);
+}

@@ -67,7 +67,7 @@ export async function findMisplacement(
     return {
       kind: "misplaced",
       cause: `${dirs.wal} contains no WAL, but ${hasBackend ? "the backend has data" : `${dirs.snap} contains raft snapshots`}`,
-      remedy: "put the WAL back; if it is lost, replace the member, or use etcdutl snapshot salvage on a last copy",
+      remedy: `put the WAL back; or, if other members run, replace this one; or create a new cluster from its backend: etcdutl snapshot restore ${dirs.store} --data-dir <new directory>`,
     };
   }
   // A restore puts the WAL next to the backend, and may leave an old one in `--wal-dir`.
