@@ -1,5 +1,5 @@
 // Goal: a member with a damaged or lost store recovers by itself. Method: the store is damaged while the member is
-// down, after the log has been truncated, so that only others have its data.
+// down, and its WAL cannot be replayed, so it needs the data of the others.
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,14 +10,14 @@ import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
-import { fill, get, put } from "../../support/cluster/requests.ts";
+import { fill, get, preventReplay, put } from "../../support/cluster/requests.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { addUsers, logIn, UserClient } from "../auth/support/users.ts";
 
 const { AuthDisableRequest, AuthEnableRequest, PutRequest, RangeRequest } = etcdserverpb;
 const { Auth, KV } = { Auth: services["etcdserverpb.Auth"], KV: services["etcdserverpb.KV"] };
 
-const args = ["--snapshot-count", "20"];
+const args = ["--snapshot-count", "20", "--enable-v2"];
 
 /**
  * Members of 3.4 do not report the position of their store, so a member of the appliance is eventually used as the
@@ -34,6 +34,7 @@ for (const kinds of clusters) {
     await Cluster.with({ members: kinds.map((kind) => ({ kind })), args }, async (cluster) => {
       const [spoiled, , third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
       await cluster.moveLeader(third);
+      await preventReplay(third);
       await fill(third, { puts: 300, prefix: "key ", value: "x".repeat(1_000) });
       await cluster.hasCaughtUp(spoiled);
       await spoiled.kill();
@@ -58,6 +59,7 @@ test("a member without its backend rebuilds it from another member with authenti
   await Cluster.with({ members, args }, async (cluster) => {
     const [spoiled, , third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await cluster.moveLeader(third);
+    await preventReplay(third);
     await fill(third, { puts: 300, prefix: "key ", value: "x".repeat(1_000) });
     await cluster.hasCaughtUp(spoiled);
     const nobody = new UserClient(third.client);

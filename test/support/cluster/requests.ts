@@ -1,5 +1,10 @@
 // Requests of a scenario to a chosen member, each of which must succeed.
+
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import type { CallError } from "../etcd-client.ts";
 import { eventually } from "./eventually.ts";
@@ -147,8 +152,13 @@ export async function fill(
 }
 
 /** Members must fetch a lost backend once this v2 write is before their snapshot. It needs `--enable-v2`. */
-export async function preventReplay({ clientUrl }: ClusterMember): Promise<void> {
-  const response = await fetch(`${clientUrl}/v2/keys/key?value=1`, { method: "PUT" });
-  const text = await response.text();
-  if (!response.ok) throw new Error(`cannot write a v2 key: ${text}`);
+export async function preventReplay({ clientUrl, tls }: ClusterMember): Promise<void> {
+  const files = tls && { ca: readFileSync(tls.caFile), cert: readFileSync(tls.cert), key: readFileSync(tls.key) };
+  const request = (tls ? https : http).request(`${clientUrl}/v2/keys/key?value=1`, {
+    method: "PUT",
+    agent: false,
+    ...files,
+  });
+  const [response] = await once(request.end(), "response");
+  if (response.resume().statusCode >= 300) throw new Error(`cannot write a v2 key: status ${response.statusCode}`);
 }
