@@ -25,10 +25,23 @@ function startInbox() {
     runs: 0,
     run: () => void loop.runs++,
   };
-  const raft = { canPropose: true, step: (message: ReceivedMessage) => void stepped.push(message) };
+  const raft = {
+    leader: 2n,
+    term: 1,
+    canPropose: true,
+    step: (message: ReceivedMessage) => void stepped.push(message),
+  };
   const clock = new ManualClock();
-  const inbox = new Inbox({ raft, loop, clock, failed: (error) => failures.push(error) });
-  return { inbox, raft, loop, stepped, failures };
+  const vanished: number[] = [];
+  const inbox = new Inbox({
+    raft,
+    loop,
+    clock,
+    electionTimeoutMs: 1_000,
+    leaderVanished: (term) => vanished.push(term),
+    failed: (error) => failures.push(error),
+  });
+  return { inbox, raft, loop, stepped, failures, clock, vanished };
 }
 
 test("entries that arrive while a write hangs are dropped if there are too many; other messages are not", () => {
@@ -95,4 +108,20 @@ test("a proposal that no leader can accept waits until one can", () => {
   inbox.retryHeld();
   inbox.retryHeld();
   assert.deepEqual(stepped, [empty, proposal]);
+});
+
+test("a leader has vanished if it was silent before it was replaced, not after a transfer or a pause", async () => {
+  const { inbox, raft, clock, vanished } = startInbox();
+  const hear = async (afterMs: number, state: { leader: bigint; term: number }) => {
+    await clock.advance(afterMs);
+    Object.assign(raft, state);
+    inbox.receive({ ...empty, from: state.leader === 1n ? 2n : state.leader });
+  };
+  await hear(5_000, { leader: 2n, term: 1 });
+  await hear(5_000, { leader: 2n, term: 1 });
+  await hear(120, { leader: 3n, term: 2 });
+  assert.deepEqual(vanished, []);
+  await hear(1_000, { leader: 1n, term: 3 });
+  await hear(1_000, { leader: 1n, term: 3 });
+  assert.deepEqual(vanished, [2]);
 });

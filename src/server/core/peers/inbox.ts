@@ -5,7 +5,10 @@ import { unwrittenBytesMax } from "../options/limits.ts";
 import { HeldProposals } from "./held-proposals.ts";
 
 interface InboxDeps {
-  readonly raft: Pick<RaftNode, "step" | "canPropose">;
+  readonly raft: Pick<RaftNode, "step" | "canPropose" | "leader" | "term">;
+  readonly electionTimeoutMs: number;
+  /** The leader of `term` had fallen silent before it was replaced, so it did not pass on what it was sent. */
+  leaderVanished(term: number): void;
   readonly clock: Clock;
   readonly loop: Pick<RaftLoop, "poke" | "run" | "writeUnderWay">;
   /** A message proves that committed entries were lost: the member must stop. */
@@ -19,6 +22,8 @@ export class Inbox {
   /** Size of the entries received since the current write began. */
   #unwrittenBytes = 0;
   #writeSeen = 0;
+  /** The last message from a leader. */
+  readonly #heard = { term: 0, atMs: 0 };
   #stopped = false;
 
   constructor(deps: InboxDeps) {
@@ -41,6 +46,7 @@ export class Inbox {
       this.#deps.failed(error);
       return;
     }
+    this.#followLeader(message.from);
     // Process a bare commit index at once: a read that arrives after it must see the entries it commits.
     if (message.type === MessageType.app && message.entries.length === 0) loop.run();
     else loop.poke();
@@ -54,6 +60,19 @@ export class Inbox {
 
   stop(): void {
     this.#stopped = true;
+  }
+
+  /** A leader that transfers its leadership sends heartbeats to the end, and forwards proposals to its successor. */
+  #followLeader(from: bigint): void {
+    const { raft, clock, electionTimeoutMs } = this.#deps;
+    const heard = this.#heard;
+    if (heard.term !== 0 && heard.term < raft.term && raft.leader !== 0n) {
+      if (clock.monotonicMs() - heard.atMs >= electionTimeoutMs / 2) this.#deps.leaderVanished(heard.term);
+      heard.term = 0;
+    }
+    if (from !== raft.leader) return;
+    heard.term = raft.term;
+    heard.atMs = clock.monotonicMs();
   }
 
   #hasRoomFor({ type, entries }: ReceivedMessage): boolean {

@@ -46,6 +46,8 @@ function startPeers() {
     } as unknown as RaftLoop,
     cluster: { members: () => members, isRemoved: () => false } as unknown as Cluster,
     clock: new ManualClock(),
+    electionTimeoutMs: 1_000,
+    leaderVanished() {},
     services: { clusterVersion: () => "3.5.0" } as PeerServices,
     connect(own, given) {
       assert.deepEqual(own, { memberId: 1n, clusterId: 9n });

@@ -37,6 +37,9 @@ interface PeersDeps {
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   receiveSnapshot: PeerHandler["receiveSnapshot"];
   gone: PeerHandler["gone"];
+  readonly electionTimeoutMs: number;
+  /** See `Inbox`. */
+  leaderVanished(term: number): void;
   /** The cluster has removed this member. */
   removed(): void;
   failed(error: RaftError): void;

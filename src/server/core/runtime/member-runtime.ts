@@ -241,6 +241,8 @@ export class MemberRuntime {
       connect,
       receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
       gone: (id) => this.#dispatcher.memberGone(id),
+      electionTimeoutMs: this.#options.electionTimeoutMs,
+      leaderVanished: (term) => this.#proposals.leaderGone(term),
       removed: () => this.#removal.begin(),
       failed: this.#fail,
     });
