@@ -2,6 +2,7 @@ export { findUnmatchedUrl, includesUrl, isSameUrlList, leadToSameSockets } from 
 export { connectTcp, dialWith } from "./connect.ts";
 export { formatHostPort, parseHostPort, stripPort, unbracketHost } from "./host-port.ts";
 export { canonicalHost, formatIp, isLoopback, isWildcard, parseIp, unmapIp } from "./ip.ts";
+export { createRememberingLookup, sharedLookup } from "./lookups.ts";
 export { isThisMachine, type LookupHost, lookupHost, lookupNames, lookupOneAddress } from "./resolve.ts";
 export {
   type EtcdUrl,

@@ -1,8 +1,10 @@
 // This machine's resolver, including its hosts file. Node's modules are loaded on first use, to keep the start fast.
 import { isIP } from "node:net";
 import { canonicalHost, isLoopback, parseIp } from "./ip.ts";
+import { lookupAddresses, shareLookups } from "./lookups.ts";
 
 const dns = () => process.getBuiltinModule("node:dns/promises");
+const lookupFirstName = shareLookups((address) => dns().lookupService(address, 0));
 
 /** Resolves a host name to its addresses. If there are none, it may either reject or return an empty list. */
 export type LookupHost = (host: string) => Promise<readonly string[]>;
@@ -13,7 +15,7 @@ export type LookupHost = (host: string) => Promise<readonly string[]>;
  */
 export async function lookupHost(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [canonicalHost(host)];
-  return (await dns().lookup(host, { all: true })).map(({ address }) => canonicalHost(address));
+  return (await lookupAddresses(host)).map(({ address }) => canonicalHost(address));
 }
 
 /**
@@ -33,9 +35,7 @@ export async function* lookupNames(address: string): AsyncGenerator<string> {
   const { readFile } = process.getBuiltinModule("node:fs/promises");
   const listed = findHostsNames(await readFile("/etc/hosts", "utf8").catch(() => ""), address);
   yield* listed;
-  const first = await dns()
-    .lookupService(address, 0)
-    .catch(() => undefined);
+  const first = await lookupFirstName(address).catch(() => undefined);
   if (first === undefined) return;
   yield first.hostname;
   const bytes = parseIp(address);
