@@ -59,8 +59,12 @@ export interface StoreCopy {
 export interface PeerQueries {
   version(id: bigint): Promise<PeerVersions>;
   /** Renews a lease on the leader; returns its TTL in seconds. */
-  renewLease(id: bigint, leaseId: bigint): Promise<bigint>;
-  leaseTimeToLive(id: bigint, lease: { readonly leaseId: bigint; readonly keys: boolean }): Promise<PeerLease>;
+  renewLease(id: bigint, leaseId: bigint, signal?: AbortSignal): Promise<bigint>;
+  leaseTimeToLive(
+    id: bigint,
+    lease: { readonly leaseId: bigint; readonly keys: boolean },
+    signal?: AbortSignal,
+  ): Promise<PeerLease>;
   /** Asks the leader to promote a learner, for the client with this auth token. */
   promote(id: bigint, learnerId: bigint, token?: string): Promise<void>;
   hashKv(id: bigint, revision: number): Promise<PeerHash>;

@@ -41,8 +41,16 @@ export class SimulatedTransport implements PeerTransport {
   readonly queries: PeerQueries = {
     version: (id) =>
       this.#ask(id, async (other) => ({ server: "3.7.4", cluster: other.clusterVersion(), isFlexible: true })),
-    renewLease: (id, leaseId) => this.#ask(id, (other) => other.renewLease(leaseId)),
-    leaseTimeToLive: (id, lease) => this.#ask(id, (other) => other.leaseTimeToLive(lease)),
+    renewLease: (id, leaseId, signal) =>
+      unlessAborted(
+        this.#ask(id, (other) => other.renewLease(leaseId)),
+        signal,
+      ),
+    leaseTimeToLive: (id, lease, signal) =>
+      unlessAborted(
+        this.#ask(id, (other) => other.leaseTimeToLive(lease)),
+        signal,
+      ),
     promote: async (id, learnerId) => {
       await this.#ask(id, (other) => other.promote(learnerId));
     },
@@ -216,6 +224,16 @@ export class SimulatedTransport implements PeerTransport {
   #onThe<Response>({ life: other }: Endpoint, work: Promise<Response>): Promise<Response> {
     return unlessDead(work, { worker: other, waiter: this.#deps.life });
   }
+}
+
+/** A cancelled request may still reach the other member. */
+function unlessAborted<Response>(work: Promise<Response>, signal: AbortSignal | undefined): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(new Error("the request was cancelled"));
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+    work.then(resolve, reject).finally(() => signal?.removeEventListener("abort", abort));
+  });
 }
 
 /** The result of a request to another process, or an error some time after it has died. */

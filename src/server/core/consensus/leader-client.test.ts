@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
 import { etcdError, type Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
@@ -17,9 +18,10 @@ function startQuestions(leader = 0n) {
   const leaderCall: LeaderCall<string> = {
     what: "the time of day",
     runLocally: async () => (raft.leader === ownId ? "own answer" : undefined),
-    forwardTo: async (member) => {
+    forwardTo: async (member, replaced) => {
       asked.push(member);
       const response = responses.shift() ?? new Error("no response");
+      if (response === "silence") throw await once(replaced, "abort");
       if (response instanceof Error) throw response;
       return response;
     },
@@ -82,4 +84,18 @@ test("without a leader, or without its response, a request times out", async () 
   await unheard.clock.advance(7_100);
   await timedOut;
   assert.equal(unheard.clock.pendingTimers, 0);
+});
+
+test("a request to a silent leader goes to its successor as soon as that is known", async () => {
+  const { clock, asked, answers: responses, elect, call } = startQuestions(2n);
+  responses.push("silence", "its answer");
+  const response = call();
+  for (const leader of [2n, 0n, 2n, 0n, 3n]) {
+    elect(leader);
+    await clock.yield();
+    assert.deepEqual(asked, [2n]);
+    await clock.advance(50);
+  }
+  assert.equal(await response, "its answer");
+  assert.deepEqual(asked, [2n, 3n]);
 });

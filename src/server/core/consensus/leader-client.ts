@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, etcdError, type Logger, type MonotonicMs } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, etcdError, type Logger } from "../../../platform/base/index.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
 
 /** A request that only the leader can serve. */
@@ -7,7 +7,8 @@ export interface LeaderCall<Response> {
   readonly what: string;
   /** Serves the request locally if this member is the leader; otherwise returns undefined. */
   runLocally(): Promise<Response | undefined>;
-  forwardTo(leader: bigint): Promise<Response>;
+  /** `replaced` aborts when there is a new leader. A request that is safe to repeat must then stop waiting. */
+  forwardTo(leader: bigint, replaced: AbortSignal): Promise<Response>;
   /** Whether the error is the leader's response. Other errors are retried. */
   isFinal(error: EtcdError): boolean;
 }
@@ -34,29 +35,24 @@ export class LeaderClient {
 
   /** @throws {EtcdError} the leader's error; NoLeader, Timeout, Stopped. */
   async call<Response>(call: LeaderCall<Response>): Promise<Response> {
-    const { clock, ownId, timeoutMs } = this.#deps;
+    const { clock, leaderWatch, ownId, timeoutMs } = this.#deps;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
       const own = await call.runLocally();
       if (own !== undefined) return own;
-      const leader = await this.#leaderBefore(deadlineMs);
-      const response = leader === ownId ? undefined : await this.#tryOnce(call, leader);
+      const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
+      if (!(await leaderWatch.until((leader) => leader !== 0n, leftMs))) throw etcdError("NoLeader");
+      const response = leaderWatch.leader === ownId ? undefined : await this.#forward(call);
       if (response !== undefined) return response;
       if (clock.monotonicMs() >= deadlineMs) throw etcdError("Timeout");
       await new Promise<void>((resolve) => clock.after(retryMs, resolve));
     }
   }
 
-  async #leaderBefore(deadlineMs: MonotonicMs): Promise<bigint> {
-    const { leaderWatch, clock } = this.#deps;
-    const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
-    if (!(await leaderWatch.until((leader) => leader !== 0n, leftMs))) throw etcdError("NoLeader");
-    return leaderWatch.leader;
-  }
-
-  async #tryOnce<Response>(call: LeaderCall<Response>, leader: bigint): Promise<Response | undefined> {
+  async #forward<Response>(call: LeaderCall<Response>): Promise<Response | undefined> {
+    const { leader, replaced } = this.#deps.leaderWatch;
     try {
-      return await call.forwardTo(leader);
+      return await call.forwardTo(leader, replaced);
     } catch (error) {
       if (error instanceof EtcdError && call.isFinal(error)) throw error;
       this.#deps.logger.debug("the leader did not respond; retrying", {

@@ -10,6 +10,8 @@ export class LeaderWatch {
   readonly #leader: () => bigint;
   readonly #clock: Clock;
   readonly #waiting = new Set<Waiter>();
+  #lastKnown = 0n;
+  #replaced = new AbortController();
   #stopped = false;
 
   constructor(leader: () => bigint, clock: Clock) {
@@ -22,8 +24,23 @@ export class LeaderWatch {
     return this.#leader();
   }
 
+  /** Aborts when another member is known to lead. Losing the leader is not enough, because it may come back. */
+  get replaced(): AbortSignal {
+    this.#noteLeader();
+    return this.#replaced.signal;
+  }
+
+  #noteLeader(): void {
+    const { leader } = this;
+    if (leader === 0n || leader === this.#lastKnown) return;
+    this.#lastKnown = leader;
+    this.#replaced.abort(etcdError("LeaderChanged"));
+    this.#replaced = new AbortController();
+  }
+
   /** Call this when the leader may have changed or been lost. */
   changed(): void {
+    this.#noteLeader();
     for (const waiter of [...this.#waiting]) waiter.check();
   }
 

@@ -149,8 +149,8 @@ export class MemberLeases {
     return leaderClient.call({
       what: "renewal of a lease",
       runLocally: () => this.#renewHere(id),
-      forwardTo: (member) =>
-        this.#forwarded.run(`${member} ${id}`, () => queries.renewLease(member, id)).catch(zeroIfGone),
+      forwardTo: (member, replaced) =>
+        this.#forwarded.run(`${member} ${id}`, () => queries.renewLease(member, id, replaced)).catch(zeroIfGone),
       isFinal: () => false,
     });
   }
@@ -217,7 +217,7 @@ export class MemberLeases {
         await barrier.wait();
         return this.#timeToLiveHere(query);
       },
-      forwardTo: (member) => queries.leaseTimeToLive(member, query),
+      forwardTo: (member, replaced) => queries.leaseTimeToLive(member, query, replaced),
       isFinal: () => false,
     });
     if (query.keys) await this.#checkRead(identity, response.keys);

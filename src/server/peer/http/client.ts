@@ -7,6 +7,7 @@ import {
   type RequestOptions,
   request,
 } from "node:http";
+import { createRememberingLookup } from "../../../platform/address/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 import { type Environment, PlainAgents } from "../../../platform/dial/index.ts";
 import {
@@ -41,9 +42,11 @@ export interface PeerRoutes {
  */
 export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; close(): void } {
   const { env = {}, tls } = routes ?? {};
+  // A cluster must outlast its name server. Raft messages carry the cluster ID, in case an address was reassigned.
+  const lookup = createRememberingLookup();
   const open = (options: AgentOptions) => ({
-    plain: new PlainAgents(options, env),
-    secure: tls?.createAgent(options, env),
+    plain: new PlainAgents({ ...options, lookup }, env),
+    secure: tls?.createAgent({ ...options, lookup }, env),
   });
   const pooling = { keepAlive: true, timeout: pooledIdleMaxMs };
   const pools = {
@@ -81,6 +84,7 @@ interface ExchangeOptions {
   readonly responseBytesMax: number;
   /** @default "queries" */
   readonly pool?: PeerPool;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface PeerResponse {
@@ -96,15 +100,22 @@ export function exchange(
   options: ExchangeOptions,
 ): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
-    const { method, body, timeoutMs, responseBytesMax, pool = "queries" } = options;
+    const { method, body, timeoutMs, responseBytesMax, signal, pool = "queries" } = options;
+    signal?.throwIfAborted();
     const headers = { ...options.headers, "Content-Length": body?.length ?? 0 };
     const outgoing = dial(url, { method, headers, pool });
-    const timer = clock.after(timeoutMs, () => {
-      outgoing.destroy(new Error(`no response within ${timeoutMs} ms`));
-    });
-    const fail = (error: Error): void => {
+    const timer = clock.after(timeoutMs, () => fail(new Error(`no response within ${timeoutMs} ms`)));
+    const abort = (): void => fail(new Error("the request was cancelled"));
+    signal?.addEventListener("abort", abort);
+    const release = (): void => {
       timer.cancel();
+      signal?.removeEventListener("abort", abort);
+    };
+    // A request that waits for a pooled connection would report its destruction only once it gets one.
+    const fail = (error: Error): void => {
+      release();
       reject(new Error(`${method} ${url.href}: ${error.message}`, { cause: error }));
+      outgoing.destroy();
     };
     outgoing.on("error", fail);
     outgoing.on("response", (incoming) => {
@@ -113,15 +124,11 @@ export function exchange(
       incoming.on("error", fail);
       incoming.on("data", (chunk: Buffer) => {
         size += chunk.length;
-        if (size <= responseBytesMax) {
-          chunks.push(chunk);
-          return;
-        }
-        fail(new Error(`the response exceeds ${responseBytesMax} bytes`));
-        outgoing.destroy();
+        if (size <= responseBytesMax) chunks.push(chunk);
+        else fail(new Error(`the response exceeds ${responseBytesMax} bytes`));
       });
       incoming.on("end", () => {
-        timer.cancel();
+        release();
         const status = incoming.statusCode ?? 0;
         resolve({ status, headers: incoming.headers, body: Buffer.concat(chunks) });
       });
@@ -157,6 +164,11 @@ export class UrlPicker {
 
   get all(): readonly string[] {
     return this.#urls;
+  }
+
+  /** All URLs, starting with the one in use. */
+  get pickedFirst(): readonly string[] {
+    return [...this.#urls.slice(this.#picked), ...this.#urls.slice(0, this.#picked)];
   }
 
   /** Returns the URL in use, or undefined if the member has no URL. */
@@ -202,6 +214,7 @@ export async function queryAny(
         headers,
         timeoutMs,
         pool,
+        signal: options.signal,
         responseBytesMax: queryResponseBytesMax,
         ...(body === undefined ? {} : { body }),
       });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type EtcdErrorKind, etcdError } from "../../../platform/base/index.ts";
 import { peerDialer } from "../http/client.ts";
-import { connectionsPerAddressMax } from "../limits.ts";
+import { connectionsPerAddressMax, renewalConnectionsMax } from "../limits.ts";
 import type { PeerHandler } from "../port.ts";
 import { listen, TestPeer, until } from "../testing/test-peer.ts";
 import { fetchMembers, fetchVersion } from "./queries.ts";
@@ -168,4 +168,18 @@ test("a renewal does not wait behind other queries", async (t) => {
   assert.equal(await queries.renewLease(2n, 1n), 5n);
   hashed.reject(etcdError("Timeout"));
   await Promise.allSettled(hashes);
+});
+
+test("renewals can be cancelled, also while they wait for a connection", async (t) => {
+  const arrived = Promise.withResolvers<void>();
+  const renewLease = (): Promise<bigint> => new Promise(() => arrived.resolve());
+  const { queries } = await asking(t, { renewLease });
+  const replaced = new AbortController();
+  const renewals = Array.from({ length: renewalConnectionsMax + 1 }, () =>
+    assert.rejects(queries.renewLease(2n, 1n, replaced.signal), /cancelled/),
+  );
+  await arrived.promise;
+  replaced.abort();
+  await Promise.all(renewals);
+  await assert.rejects(queries.renewLease(2n, 1n, replaced.signal), /aborted/);
 });

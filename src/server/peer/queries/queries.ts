@@ -42,19 +42,19 @@ export function createQueries(toMember: ToMember): PeerQueries {
       const response = await query(id, { path: "/version", timeoutMs: versionTimeoutMs });
       return readResponse(formatPeerId(id), response, versionsFrom);
     },
-    async renewLease(id, leaseId) {
+    async renewLease(id, leaseId, signal) {
       const { LeaseKeepAliveRequest, LeaseKeepAliveResponse } = etcdserverpb;
       const body = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
-      const sent = { path: "/leases", method: "POST", headers: protobuf, body, pool: "renewals" } as const;
+      const sent = { path: "/leases", method: "POST", headers: protobuf, body, signal, pool: "renewals" } as const;
       return readResponse(formatPeerId(id), await query(id, sent), (response) => {
         const renewed = LeaseKeepAliveResponse.decode(response);
         if (renewed.id !== leaseId) throw new Error("lease: renew id mismatch");
         return renewed.ttl;
       });
     },
-    async leaseTimeToLive(id, { leaseId, keys }) {
+    async leaseTimeToLive(id, { leaseId, keys }, signal) {
       const body = timeToLiveRequest(leaseId, keys);
-      const sent = { path: "/leases/internal", method: "POST", headers: protobuf, body } as const;
+      const sent = { path: "/leases/internal", method: "POST", headers: protobuf, body, signal } as const;
       try {
         const response = await query(id, sent);
         const pause = (): Promise<void> => toMember.clock.yield();
@@ -90,7 +90,7 @@ async function queryMember(
   id: bigint,
   options: Partial<QueryOptions> & { readonly path: string },
 ): Promise<PeerResponse> {
-  const urls = urlsOf(id)?.all ?? [];
+  const urls = urlsOf(id)?.pickedFirst ?? [];
   const headers = { ...requestHeaders(own), ...options.headers };
   const name = formatPeerId(id);
   const response = await queryAny(deps, urls, { ...options, headers, name });
