@@ -81,10 +81,19 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "store/apply",
     "store/snapshot",
   ],
-  "client/light": ["platform/pem", "platform/x509", "platform/dial", "platform/reload", "wire/protobuf", "wire/http2"],
-  "client/core": ["platform/dial", "wire/protobuf", "client/light"],
+  "client/policy": [],
+  "client/light": [
+    "client/policy",
+    "platform/pem",
+    "platform/x509",
+    "platform/dial",
+    "platform/reload",
+    "wire/protobuf",
+    "wire/http2",
+  ],
+  "client/core": ["client/policy", "platform/dial", "wire/protobuf", "client/light"],
   "client/srv": ["platform/pem", "platform/x509", "platform/dial"],
-  "client/library": ["wire/protobuf", "client/light", "client/core"],
+  "client/library": ["client/policy", "wire/protobuf", "client/light", "client/core"],
   "client/test-member": ["client/library"],
   "proxy/reverse": ["client/light", "wire/protobuf", "wire/http2", "wire/grpc", "wire/http"],
   "proxy/grpc": [
@@ -99,6 +108,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "wire/grpc",
     "wire/pprof",
     "wire/http",
+    "client/policy",
     "client/light",
     "client/core",
     "client/srv",
@@ -186,6 +196,7 @@ export const modulesWithoutIndex = new Set(["admin", "server/check-config", "ser
 
 /** Modules that use no clock, socket, file or randomness. */
 export const pureModules = new Set([
+  "client/policy",
   "store/apply",
   "raft",
   "store/mvcc",

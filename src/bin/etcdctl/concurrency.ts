@@ -5,6 +5,7 @@ import {
   Election,
   Mutex,
   openSession,
+  type Session,
   SessionExpired,
 } from "../../client/core/index.ts";
 import { ClientError } from "../../client/light/index.ts";
@@ -38,14 +39,11 @@ export async function lock(invocation: CliInvocation): Promise<void> {
     if (ttlSeconds <= 0) warnOfTtl(io);
     const session = await openSession(client, { ttlSeconds, signal: interrupted });
     const mutex = new Mutex(session, name);
-    await mutex.lock({ signal: interrupted }).catch((error: unknown) => {
-      if (!(error instanceof SessionExpired)) throw error;
-      throw new CliError(exitCodes.error, error.message, { cause: error });
-    });
+    await mutex.lock({ signal: interrupted }).catch(failIfExpired);
     if (program !== undefined) {
       const env = { ETCD_LOCK_KEY: mutex.key, ETCD_LOCK_REV: String(mutex.header?.revision ?? 0) };
       const end = await runChild([program, ...programArgs], { ...io.env, ...env });
-      await mutex.unlock().catch((error: unknown) => {
+      await mutex.unlock(releaseLimit(session)).catch((error: unknown) => {
         if (end.kind === "succeeded") throw error;
       });
       if (end.kind === "failed") throw new CliError(end.exitCode, end.text);
@@ -56,8 +54,17 @@ export async function lock(invocation: CliInvocation): Promise<void> {
     if (owner.kvs.length === 0) throw new CliError(exitCodes.error, "lock lost on init");
     printOwner(output, owner);
     await untilInterrupted(interrupted, { lost: session.lost, sentence: "session expired" });
-    await mutex.unlock();
+    await mutex.unlock(releaseLimit(session));
   });
+}
+
+function failIfExpired(error: unknown): never {
+  throw error instanceof SessionExpired ? new CliError(exitCodes.error, error.message, { cause: error }) : error;
+}
+
+/** A lease that could not be renewed for its TTL expires, which releases the ownership too. */
+function releaseLimit({ ttlSeconds }: Session): { readonly timeoutMs: number } {
+  return { timeoutMs: ttlSeconds * 1_000 };
 }
 
 /** Warns that the client library's default TTL is used instead. The message is that of upstream etcdctl 3.5. */
@@ -116,10 +123,10 @@ async function campaign(
 ): Promise<void> {
   const session = await openSession(client, { signal: interrupted });
   const election = new Election(session, name);
-  await election.campaign(Buffer.from(proposal), { signal: interrupted });
+  await election.campaign(Buffer.from(proposal), { signal: interrupted }).catch(failIfExpired);
   printOwner(output, await readOwner(client, election.key, interrupted));
   await untilInterrupted(interrupted, { lost: session.lost, sentence: "elect: session expired" });
-  await election.resign();
+  await election.resign(releaseLimit(session));
 }
 
 /** Prints an owner's key like `get`. */
@@ -134,7 +141,7 @@ function printOwner(output: Output, message: etcdserverpb.RangeResponse): void {
 
 /** @throws {ClientError} */
 function readOwner(client: Client, key: string, signal: AbortSignal): Promise<etcdserverpb.RangeResponse> {
-  return client.unary(Range, RangeRequest.create({ key: Buffer.from(key) }), { signal });
+  return client.unary(Range, RangeRequest.create({ key: Buffer.from(key) }), { signal, outlastsOutages: true });
 }
 
 /** Resolves when the program is interrupted. @throws {CliError} if the session expires first */

@@ -11,6 +11,7 @@ import {
   tlsOfFlags,
   type UnaryCaller,
 } from "../../client/light/index.ts";
+import { isOutage } from "../../client/policy/index.ts";
 import {
   badArguments,
   type CliInvocation,
@@ -106,7 +107,8 @@ async function copyExistingKeys(mirror: Mirror, count: (keys: number) => void): 
   for (let key: Buffer | undefined = first; key !== undefined; ) {
     const request = RangeRequest.create({ key, rangeEnd, limit: BigInt(pageKeysMax), revision: BigInt(revision) });
     const response: etcdserverpb.RangeResponse = await client.unary(Range, request, {
-      ...options,
+      // Once the source has responded, the mirror is running, and waits for it like its watch does.
+      ...(revision === 0 ? options : { outlastsOutages: true }),
       signal: mirror.destination.signal,
     });
     if (revision === 0) revision = response.header?.revision ?? 0;
@@ -123,7 +125,13 @@ async function copyExistingKeys(mirror: Mirror, count: (keys: number) => void): 
 
 function changes({ client, mapping, destination }: Mirror, startRevision: number) {
   const { signal } = destination;
-  return client.watch({ ...prefixRange(mapping.prefix), startRevision, fragment: true, signal });
+  return client.watch({
+    ...prefixRange(mapping.prefix),
+    startRevision,
+    fragment: true,
+    leavesLeaderless: true,
+    signal,
+  });
 }
 
 async function writeBatches(
@@ -165,6 +173,7 @@ async function destinationOptions(
   return {
     ...others,
     endpoints: [endpoint],
+    probesMembers: true,
     ...(tls === undefined ? {} : { tls }),
     ...(credentials === undefined ? {} : { credentials }),
   };
@@ -196,7 +205,7 @@ export async function writeAtDestination(
       await caller.unary(Txn, request, { ...options, signal: late.signal });
       return;
     } catch (error) {
-      if (!(error instanceof ClientError) || !error.isTransient) throw error;
+      if (!(error instanceof ClientError) || !isOutage(error)) throw error;
       const reason = formatUpstreamError(error);
       io.stderr.write(`destination: ${reason}; retrying\n`);
       await pause(pauseMs, undefined, { signal });

@@ -399,3 +399,56 @@ testEachCaller("a call can require a leader", async (t, make) => {
     [[], ["true"]],
   );
 });
+
+testEachCaller("a login may take as long as its call, even if a call with less time began it", async (t, make) => {
+  const arrivals = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const response = Promise.withResolvers<etcdserverpb.AuthenticateResponse>();
+  let logins = 0;
+  const slowLogin = unaryHandler(Authenticate, () => {
+    arrivals[logins++]!.resolve();
+    return response.promise;
+  });
+  const server = await FakeServer.start(t, [slowLogin, answersPuts]);
+  const deps = new ManualDeps();
+  const caller = make({ endpoints: [server.endpoint], credentials, deps, dialTimeoutMs: 20_000 });
+  const hurried = assert.rejects(caller.unary(Put, put, { timeoutMs: 100 }), { code: Status.deadlineExceeded });
+  await arrivals[0]!.promise;
+  const patient = caller.unary(Put, put, { timeoutMs: 60_000 });
+  await deps.advance(100);
+  await hurried;
+  await deps.advance(20_000);
+  await arrivals[1]!.promise;
+  await deps.advance(25_000);
+  response.resolve(AuthenticateResponse.create({ token: "t" }));
+  await patient;
+  assert.equal(server.callsOf(Put.path).length, 1);
+});
+
+testEachCaller(
+  "at a stalled member, a read moves, and a write waits or fails but is never repeated",
+  async (t, make) => {
+    const { MemberList } = services["etcdserverpb.Cluster"];
+    const never = (): Promise<never> => new Promise(() => {});
+    const late = Promise.withResolvers<etcdserverpb.PutResponse>();
+    const stalled = await FakeServer.start(t, [
+      unaryHandler(Range, never),
+      unaryHandler(MemberList, never),
+      unaryHandler(Put, ({ key }) => (key.length === 0 ? PutResponse.create() : late.promise)),
+    ]);
+    const healthy = new FakeServer([answersGets, answersPuts]);
+    await healthy.start();
+    healthy.stop();
+    const caller = make({ endpoints: [stalled.endpoint, healthy.endpoint] });
+    await caller.unary(Put, PutRequest.create());
+    const patient = caller.unary(Put, put);
+    const failed = assert.rejects(caller.unary(Put, put, { failsOnStall: true }), /makes no progress/);
+    const read = caller.unary(Range, get);
+    await healthy.start();
+    t.after(() => healthy.stop());
+    assert.equal((await read).count, 7);
+    await failed;
+    late.resolve(PutResponse.create());
+    await patient;
+    assert.equal(healthy.callsOf(Put.path).length, 0);
+  },
+);

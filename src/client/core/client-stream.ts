@@ -37,7 +37,7 @@ export class ResponseStream<Response> {
   cancel(reason?: ClientError): void {
     this.#cancelled ??= { reason };
     this.#call.cancel();
-    this.#onEnd();
+    this.#onEnd(reason);
   }
 
   #translated(error: unknown): ClientError | undefined {

@@ -19,9 +19,10 @@ import type { WatchOptions } from "./watch/watch-options.ts";
 import { Watcher } from "./watch/watcher.ts";
 
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
-const { Snapshot } = services["etcdserverpb.Maintenance"];
+const { Range } = services["etcdserverpb.KV"];
+const { Snapshot, Status } = services["etcdserverpb.Maintenance"];
 const { Watch } = services["etcdserverpb.Watch"];
-const { LeaseKeepAliveRequest, SnapshotRequest } = etcdserverpb;
+const { LeaseKeepAliveRequest, RangeRequest, SnapshotRequest } = etcdserverpb;
 
 interface KeepAliveOptions {
   readonly signal?: AbortSignal | undefined;
@@ -49,24 +50,18 @@ export class Client implements UnaryCaller {
   constructor(options: ClientOptions) {
     const settings = resolveClientSettings(options);
     this.#deps = settings.deps;
-    this.#caller = new Caller(
-      settings,
-      settings.endpoints.map((endpoint) => new GrpcConnection(endpoint, settings)),
-    );
+    this.#caller = new Caller(settings, GrpcConnection.dial);
     this.endpoints = this.#caller.endpoints;
     this.#streams = new StreamOpener(this.#caller, this.#deps);
-    this.#watcher = this.#makeWatcher({ requiresLeader: false, leavesLeaderless: false });
-    this.#leaderWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: false });
-    this.#failoverWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: true });
+    const leaderlessMax = this.endpoints.length - 1;
+    this.#watcher = this.#makeWatcher({ requiresLeader: false, leaderlessMax });
+    this.#leaderWatcher = this.#makeWatcher({ requiresLeader: true, leaderlessMax });
+    this.#failoverWatcher = this.#makeWatcher({ requiresLeader: true });
     this.#leases = new LeaseRenewer({
       deps: this.#deps,
       openStream: (signal) => this.stream(LeaseKeepAlive, { signal }),
-      abandonStream: (stream, reason) => {
-        this.#streams.abandon(stream, reason);
-        // Watches may share the dead connection, and would notice much later.
-        for (const watcher of this.#watchers) watcher.reopen(reason);
-      },
-      renewToken: () => this.#caller.renewToken(),
+      abandonStream: (stream) => this.#streams.abandon(stream),
+      isCuredByLogin: (error) => this.#caller.tokens.isCuredByLogin(error),
     });
   }
 
@@ -177,12 +172,18 @@ export class Client implements UnaryCaller {
     return requiresLeader === true ? this.#leaderWatcher : this.#watcher;
   }
 
-  #makeWatcher({ leavesLeaderless, requiresLeader }: { leavesLeaderless: boolean; requiresLeader: boolean }): Watcher {
+  #makeWatcher({ leaderlessMax, requiresLeader }: { leaderlessMax?: number; requiresLeader: boolean }): Watcher {
     return new Watcher({
       deps: this.#deps,
-      leavesLeaderless,
+      leaderlessMax,
       openStream: (signal) => this.stream(Watch, { signal, requiresLeader }),
-      renewToken: () => this.#caller.renewToken(),
+      isCuredByLogin: (error) => this.#caller.tokens.isCuredByLogin(error),
+      fetchVersion: async (call, limit) => (await this.#streams.callBeside(call, Status, limit)).version,
+      fetchRevision: async (key, signal) => {
+        // A watch takes an empty key for the first one, and a read does not.
+        const request = RangeRequest.create({ key: key.length > 0 ? key : Buffer.of(0), countOnly: true });
+        return (await this.unary(Range, request, { signal })).header?.revision ?? 0;
+      },
     });
   }
 }

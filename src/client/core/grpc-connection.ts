@@ -1,95 +1,99 @@
+import type { Socket } from "node:net";
 import {
   Client as Channel,
-  type ClientUnaryCall,
   connectivityState,
   Metadata as GrpcMetadata,
   type ServiceError,
   status,
 } from "@grpc/grpc-js";
 import {
-  type CallLimit,
-  ClientError,
   type ClientSettings,
   type Connection,
-  dialFailure,
+  clientLimits,
+  dialSession,
   type Endpoint,
   type Metadata,
   type TlsMaterial,
   tlsFor,
   type UnaryRequest,
 } from "../light/index.ts";
+import { type CallLimit, ClientError, notConnectedError } from "../policy/index.ts";
 import { fromServiceError } from "./grpc-error.ts";
 import { grpcTransport } from "./grpc-transport.ts";
-import { streamLimits } from "./limits.ts";
 
-/** A connection over the gRPC library, for streams and unary calls. */
+const silenceCheckMs = 1_000;
+
+/** A connection over the gRPC library, for streams and unary calls. Its channel is closed instead of reconnected. */
 export class GrpcConnection implements Connection {
   readonly endpoint: string;
-  readonly #endpoint: Endpoint;
+  readonly #channel: Channel;
   readonly #settings: ClientSettings;
-  #tls: TlsMaterial | undefined;
-  #channel: Channel;
+  readonly #closed = new AbortController();
+  /** The functions that fail the pending calls. */
+  readonly #calls = new Set<(reason: ClientError) => void>();
+  #socket: Socket | undefined;
+  #silenceTimer: NodeJS.Timeout | undefined;
 
-  /** Only connects when `open` is called. @throws {TlsFileError} */
-  constructor(endpoint: Endpoint, settings: ClientSettings) {
-    this.endpoint = endpoint.text;
-    this.#endpoint = endpoint;
-    this.#settings = settings;
-    this.#tls = tlsFor(endpoint, settings.tls);
-    this.#channel = this.#makeChannel();
-  }
-
-  get channel(): Channel {
-    return this.#channel;
-  }
-
-  get isOpen(): boolean {
-    return this.channel.getChannel().getConnectivityState(false) === connectivityState.READY;
-  }
-
-  /** Later calls use a new connection. Calls on the current one continue. */
-  replace(): void {
-    const before = this.#channel;
-    this.#channel = this.#makeChannel();
-    before.close();
-  }
-
-  #makeChannel(): Channel {
-    const settings = this.#settings;
-    const { target, credentials, options } = grpcTransport(this.#endpoint, this.#tls);
-    return new Channel(target, credentials, {
-      ...options,
-      "grpc.max_receive_message_length": settings.receiveBytesMax,
-      "grpc.max_send_message_length": settings.sendBytesMax,
-      "grpc.keepalive_time_ms": settings.keepaliveTimeMs,
-      "grpc.keepalive_timeout_ms": settings.keepaliveTimeoutMs,
-      "grpc.keepalive_permit_without_calls": settings.pingsIdleServers ? 1 : 0,
-      "grpc.initial_reconnect_backoff_ms": streamLimits.redialMs,
-      "grpc.max_reconnect_backoff_ms": streamLimits.redialMsMax,
-      // Clients in the same process must not share connections.
-      "grpc.use_local_subchannel_pool": 1,
-    });
-  }
-
-  async open(limit: CallLimit): Promise<void> {
-    this.#renewTls();
-    const part = limit.within(this.#settings.dialTimeoutMs);
+  /** @throws {ClientError} whose message says why the endpoint is unreachable */
+  static async dial(endpoint: Endpoint, settings: ClientSettings, limit: CallLimit): Promise<GrpcConnection> {
+    const { dialTimeoutMs: timeoutMs, deps } = settings;
+    const tls = tlsFor(endpoint, settings.tls);
+    const connection = new GrpcConnection(endpoint, settings, tls);
+    const part = limit.within(timeoutMs);
     try {
-      await this.#ready(part);
+      if (await part.race(connection.#connect())) return connection;
+      connection.close();
+      // The library does not report why an endpoint is unreachable. A second dial throws the reason.
+      (await dialSession({ endpoint, tls, timeoutMs, deps }, part)).close();
+      throw dialError(endpoint, "the connection was lost");
+    } catch (error) {
+      connection.close();
+      throw part.error === undefined ? error : dialError(endpoint, "i/o timeout");
     } finally {
       part.release();
     }
   }
 
+  private constructor(endpoint: Endpoint, settings: ClientSettings, tls: TlsMaterial | undefined) {
+    this.endpoint = endpoint.text;
+    this.#settings = settings;
+    const onSocket = (socket: Socket): void => {
+      // The calls learn of errors from the library, which does not always have a listener.
+      this.#socket = socket.on("error", () => {});
+    };
+    const { target, credentials, options } = grpcTransport({ endpoint, tls, signal: this.#closed.signal, onSocket });
+    this.#channel = new Channel(target, credentials, {
+      ...options,
+      "grpc.max_receive_message_length": settings.receiveBytesMax,
+      "grpc.max_send_message_length": settings.sendBytesMax,
+      "grpc-node.flow_control_window": settings.streamWindowBytes ?? clientLimits.receiveWindowBytes,
+      "grpc.keepalive_time_ms": settings.keepaliveTimeMs,
+      // The library would also give up while the ping's ACK waits behind a large response. See `track`.
+      "grpc.keepalive_timeout_ms": 2 ** 31 - 1,
+      "grpc.keepalive_permit_without_calls": settings.pingsIdleServers ? 1 : 0,
+      // Clients in the same process must not share connections.
+      "grpc.use_local_subchannel_pool": 1,
+    });
+  }
+
+  /** @throws {ClientError} if the connection accepts no more calls */
+  get channel(): Channel {
+    if (!this.isOpen) throw notConnectedError(this.endpoint);
+    return this.#channel;
+  }
+
+  get isOpen(): boolean {
+    return this.#channel.getChannel().getConnectivityState(false) === connectivityState.READY;
+  }
+
+  get receivedBytes(): number {
+    return this.#socket?.bytesRead ?? 0;
+  }
+
   send({ path, message, metadata }: UnaryRequest, limit: CallLimit): Promise<Buffer> {
+    if (limit.error !== undefined) return Promise.reject(limit.error);
     return new Promise((resolve, reject) => {
-      let call: ClientUnaryCall | undefined;
-      const unsubscribe = limit.onEnd((error) => {
-        reject(error);
-        call?.cancel();
-      });
-      if (limit.error !== undefined) return;
-      call = this.channel.makeUnaryRequest<Buffer, Buffer>(
+      const call = this.channel.makeUnaryRequest<Buffer, Buffer>(
         path,
         (bytes) => bytes,
         (bytes) => bytes,
@@ -98,63 +102,71 @@ export class GrpcConnection implements Connection {
         callOptions(limit),
         (error: ServiceError | null, response?: Buffer) => {
           unsubscribe();
+          untrack();
           if (error !== null) reject(fromServiceError(error, this.endpoint));
           else resolve(response!);
         },
       );
+      const fail = (error: ClientError): void => {
+        reject(error);
+        call.cancel();
+      };
+      const unsubscribe = limit.onEnd(fail);
+      const untrack = this.track(fail);
     });
   }
 
+  /**
+   * Registers a pending call. The library pings while there is one, so a connection that receives nothing at all for
+   * the keepalive time and timeout is dead.
+   * @returns a function to call when the call has ended
+   */
+  track(fail: (reason: ClientError) => void): () => void {
+    this.#calls.add(fail);
+    this.#silenceTimer ??= this.#startSilenceTimer();
+    return () => this.#calls.delete(fail);
+  }
+
   close(): void {
-    this.channel.close();
+    clearInterval(this.#silenceTimer);
+    this.#channel.close();
+    this.#closed.abort();
   }
 
-  /** Replaces a disconnected channel if the TLS files have changed since it was created. */
-  #renewTls(): void {
-    const { tls } = this.#settings;
-    if (tls === undefined) return;
-    const current = tlsFor(this.#endpoint, tls);
-    if (current === this.#tls || this.isOpen) return;
-    this.#tls = current;
-    this.replace();
-  }
-
-  /** Rejects as soon as the server refuses a connection. */
-  async #ready(limit: CallLimit): Promise<void> {
-    const connection = this.channel.getChannel();
-    for (;;) {
-      const state = connection.getConnectivityState(true);
-      if (state === connectivityState.READY) return;
-      if (state === connectivityState.SHUTDOWN) throw this.#dialError(this.#formatDialError("closed"));
-      if (state === connectivityState.TRANSIENT_FAILURE) throw await this.#failure(limit);
-      const changed = new Promise<void>((resolve) => {
-        // Callers that cancel stop waiting in other ways, but the library needs a deadline. If it is less than a
-        // millisecond away, the library calls back at once, and this loop would block everything else.
-        const latest = Date.now() + Math.max(1, this.#settings.dialTimeoutMs);
-        connection.watchConnectivityState(state, latest, () => resolve());
-      });
-      try {
-        await limit.race(changed);
-      } catch {
-        throw this.#dialError(this.#formatDialError("i/o timeout"));
+  /** Counts ticks instead of reading a clock, so that a pause of this process does not count as silence. */
+  #startSilenceTimer(): NodeJS.Timeout {
+    const { keepaliveTimeMs, keepaliveTimeoutMs, pingsIdleServers } = this.#settings;
+    let { receivedBytes } = this;
+    let silentMs = 0;
+    return setInterval(() => {
+      silentMs = receivedBytes === this.receivedBytes ? silentMs + silenceCheckMs : 0;
+      receivedBytes = this.receivedBytes;
+      if (this.#calls.size === 0 && !pingsIdleServers) {
+        clearInterval(this.#silenceTimer);
+        this.#silenceTimer = undefined;
+      } else if (silentMs >= keepaliveTimeMs + keepaliveTimeoutMs) {
+        const message = "keepalive ping failed to receive ACK within timeout";
+        const reason = new ClientError({ code: status.UNAVAILABLE, message, endpoint: this.endpoint });
+        for (const fail of [...this.#calls]) fail(reason);
+        this.close();
       }
+    }, silenceCheckMs).unref();
+  }
+
+  /** @returns whether the first attempt to connect has succeeded */
+  async #connect(): Promise<boolean> {
+    const channel = this.#channel.getChannel();
+    for (let state = channel.getConnectivityState(true); ; ) {
+      await new Promise((resolve) => channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, resolve));
+      state = channel.getConnectivityState(false);
+      if (state !== connectivityState.CONNECTING) return state === connectivityState.READY;
     }
   }
+}
 
-  async #failure(limit: CallLimit): Promise<ClientError> {
-    const { dialTimeoutMs: timeoutMs, deps } = this.#settings;
-    const plan = { endpoint: this.#endpoint, tls: this.#tls, timeoutMs, deps };
-    const found = await dialFailure(plan, limit);
-    return this.#dialError(found?.message ?? this.#formatDialError("the connection was lost"));
-  }
-
-  #formatDialError(reason: string): string {
-    return `transport: Error while dialing: dial ${this.endpoint}: ${reason}`;
-  }
-
-  #dialError(message: string): ClientError {
-    return new ClientError({ code: status.UNAVAILABLE, message, endpoint: this.endpoint, isUnsent: true });
-  }
+function dialError({ text: endpoint }: Endpoint, reason: string): ClientError {
+  const message = `transport: Error while dialing: dial ${endpoint}: ${reason}`;
+  return new ClientError({ code: status.UNAVAILABLE, message, endpoint, isUnsent: true });
 }
 
 export function grpcMetadata(metadata: Metadata): GrpcMetadata {

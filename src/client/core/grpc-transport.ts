@@ -1,7 +1,9 @@
-// How the gRPC library reaches an endpoint. It opens the TCP connection; the tunnel through an HTTP proxy and TLS are
-// those of the light client, as the library has its own rules for proxies and cannot use the verifier.
-import { CallCredentials, ChannelCredentials, type ChannelOptions, type experimental } from "@grpc/grpc-js";
-import { formatHostPort, parseUrlAddress } from "../../platform/address/index.ts";
+// How the gRPC library reaches an endpoint. It opens the TCP connection. The lookup of the name, the tunnel through an
+// HTTP proxy and TLS are those of the light client, as the library has its own rules for names and proxies, and cannot
+// use the verifier.
+import type { Socket } from "node:net";
+import { CallCredentials, ChannelCredentials, type ChannelOptions, experimental } from "@grpc/grpc-js";
+import { parseUrlAddress, sharedLookup } from "../../platform/address/index.ts";
 import { openTunnel } from "../../platform/dial/index.ts";
 import { type Endpoint, findEndpointProxy, formatAuthority, startTls, type TlsMaterial } from "../light/index.ts";
 
@@ -9,7 +11,36 @@ interface Route {
   readonly endpoint: Endpoint;
   readonly tls: TlsMaterial | undefined;
   readonly proxy: URL | undefined;
+  /** Aborts the TCP connection, which the library cannot do while it dials. */
+  readonly signal: AbortSignal;
+  onSocket(socket: Socket): void;
 }
+
+const scheme = "etcd-appliance";
+const addressOption = "etcd-appliance.address";
+
+/** Returns the address in a channel's options as it is. The library passes all its fields to `net.connect`. */
+class GivenAddress implements experimental.Resolver {
+  #report: (() => void) | undefined;
+
+  constructor(_target: unknown, listener: experimental.ResolverListener, options: ChannelOptions) {
+    const addresses = [options[addressOption] as experimental.SubchannelAddress];
+    this.#report = () => listener(experimental.statusOrFromValue([{ addresses }]), {}, null, "");
+  }
+
+  static getDefaultAuthority(): string {
+    return "localhost";
+  }
+
+  updateResolution(): void {
+    if (this.#report !== undefined) process.nextTick(this.#report);
+    this.#report = undefined;
+  }
+
+  destroy(): void {}
+}
+
+experimental.registerResolver(scheme, GivenAddress);
 
 class RouteCredentials extends ChannelCredentials {
   readonly #route: Route;
@@ -28,9 +59,10 @@ class RouteCredentials extends ChannelCredentials {
   }
 
   _createSecureConnector(): experimental.SecureConnector {
-    const { endpoint, tls, proxy } = this.#route;
+    const { endpoint, tls, proxy, onSocket } = this.#route;
     return {
       async connect(socket) {
+        onSocket(socket);
         const plain = proxy === undefined ? socket : await openTunnel(proxy, formatAuthority(endpoint), { socket });
         if (tls === undefined) return { socket: plain, secure: false };
         return { socket: await startTls(plain, { endpoint, tls }), secure: true };
@@ -43,30 +75,24 @@ class RouteCredentials extends ChannelCredentials {
 }
 
 interface GrpcTransport {
-  /** The address that the library dials: "host:port", "unix:/run/etcd.sock" or "unix:./file". */
   readonly target: string;
   readonly credentials: ChannelCredentials;
   readonly options: ChannelOptions;
 }
 
 /** @throws {Error} if the environment has an invalid proxy URL */
-export function grpcTransport(endpoint: Endpoint, tls: TlsMaterial | undefined): GrpcTransport {
+export function grpcTransport(route: Omit<Route, "proxy">): GrpcTransport {
+  const { endpoint, signal } = route;
   const proxy = findEndpointProxy(endpoint);
-  const credentials = new RouteCredentials({ endpoint, tls, proxy });
-  const options = { "grpc.enable_http_proxy": 0 };
-  if (endpoint.kind === "unix") {
-    return {
-      target: endpoint.path.startsWith("/") ? `unix:${endpoint.path}` : `unix:./${endpoint.path}`,
-      credentials,
-      options,
-    };
-  }
-  const authority = formatAuthority(endpoint);
-  if (proxy === undefined) return { target: authority, credentials, options };
-  const { host, port } = parseUrlAddress(proxy);
+  const direct = endpoint.kind === "unix" ? { path: endpoint.path } : { host: endpoint.host, port: endpoint.port };
+  const address = proxy === undefined ? direct : parseUrlAddress(proxy);
   return {
-    target: formatHostPort(host, port),
-    credentials,
-    options: { ...options, "grpc.default_authority": authority },
+    target: `${scheme}:member`,
+    credentials: new RouteCredentials({ ...route, proxy }),
+    options: {
+      [addressOption]: { ...address, lookup: sharedLookup, signal },
+      "grpc.enable_http_proxy": 0,
+      "grpc.default_authority": formatAuthority(endpoint),
+    },
   };
 }

@@ -2,24 +2,18 @@ const mib = 1024 * 1024;
 
 /** Limits and delays of streams. */
 export const streamLimits = {
-  /** First and longest pause before a lost server is dialled again. */
-  redialMs: 100,
-  redialMsMax: 1_000,
   /** Events that a watch buffers for a slow reader. Beyond this the watch leaves the stream until they are read. */
   watchQueueBytes: 16 * mib,
   watchQueueResponses: 10_000,
   /** Total size of the joined fragments of one response: as large as the largest unfragmented response. */
   joinedBytes: 2 ** 31 - 1,
-  /** The exponential backoff before a broken stream is reopened (etcd: client/v3/watch.go). */
-  reopenPauseMs: 1,
-  reopenPauseFactor: 1.25,
-  reopenPauseMsMax: 100,
+  /** The interval of the progress requests that keep quiet watches ahead of compaction. It doubles while unanswered. */
+  progressMs: 5_000,
+  progressMsMax: 60_000,
   /** Unread responses about a lease; the oldest is dropped (etcd: LeaseResponseChSize). */
   keepAliveResponses: 16,
   /** Timeout for removing the key after waiting for a lock or an election was cancelled. */
   leaveQueueMs: 5_000,
-  /** Pause before the stream of lease renewals is opened again (etcd: retryConnWait). */
-  keepAliveReopenMs: 500,
   /** Shortest time for the response to a lease renewal, before another connection is tried. */
   keepAliveResponseMsMin: 500,
   /** Assumed TTL of a lease until the first response (etcd: client/v3/lease.go). */

@@ -1,13 +1,15 @@
-import type { Codec } from "../../wire/protobuf/index.ts";
+import type { Codec, MethodDescriptor } from "../../wire/protobuf/index.ts";
 import {
   type Caller,
   CallLimit,
   type CallOptions,
   type ClientDeps,
   ClientError,
+  closedError,
   type Metadata,
   Status,
 } from "../light/index.ts";
+import type { ConnectionUse } from "../policy/index.ts";
 import { ClientStream, ResponseStream } from "./client-stream.ts";
 import { callOptions, type GrpcConnection, grpcMetadata } from "./grpc-connection.ts";
 
@@ -31,7 +33,7 @@ interface Cancellable {
 export class StreamOpener {
   readonly #deps: ClientDeps;
   readonly #caller: Caller<GrpcConnection>;
-  readonly #streams = new Map<Cancellable, GrpcConnection>();
+  readonly #streams = new Map<Cancellable, Reached & { release(): void }>();
 
   constructor(caller: Caller<GrpcConnection>, deps: ClientDeps) {
     this.#caller = caller;
@@ -101,19 +103,30 @@ export class StreamOpener {
     for (const stream of [...this.#streams.keys()]) stream.cancel(reason);
   }
 
-  /** Cancels the stream because its server does not respond: the next calls use another connection. */
-  abandon(stream: Cancellable, reason: ClientError): void {
-    const connection = this.#streams.get(stream);
-    stream.cancel(reason);
-    if (connection === undefined) return;
-    connection.replace();
-    this.#caller.avoid(connection);
+  /** Moves this stream and all others off its connection, which seems to be lost. */
+  abandon(stream: Cancellable): void {
+    const open = this.#streams.get(stream);
+    if (open !== undefined) this.#caller.members.abandon(open.connection);
+  }
+
+  /** Sends a request with default values to the stream's own server, once. @throws {ClientError} */
+  async callBeside<Response>(
+    stream: Cancellable,
+    { path, response }: Pick<MethodDescriptor<never, Response>, "path" | "response">,
+    limit: CallLimit,
+  ): Promise<Response> {
+    const open = this.#streams.get(stream);
+    if (open === undefined) throw closedError();
+    const token = this.#caller.tokens.current ?? "";
+    const metadata: Metadata = token === "" ? [] : [["token", token]];
+    return response.decode(await open.connection.send({ path, message: Buffer.alloc(0), metadata }, limit));
   }
 
   /** Abandons all streams to this server. */
   leave(endpoint: string): void {
     const reason = new ClientError({ code: Status.unavailable, message: `${endpoint} is unhealthy` });
-    for (const [stream, connection] of [...this.#streams]) if (connection.endpoint === endpoint) stream.cancel(reason);
+    for (const [stream, { connection }] of [...this.#streams])
+      if (connection.endpoint === endpoint) stream.cancel(reason);
     this.#caller.leave(endpoint);
   }
 
@@ -128,9 +141,9 @@ export class StreamOpener {
       grpcMetadata(metadata),
     );
     const stream: ClientStream<Request, Response> = new ClientStream(call, connection.endpoint, (error) =>
-      this.#onEnd(stream, { connection, error }),
+      this.#onEnd(stream, error),
     );
-    this.#streams.set(stream, connection);
+    this.#register(stream, { connection, metadata }, "move");
     return stream;
   }
 
@@ -149,17 +162,31 @@ export class StreamOpener {
         callOptions(call.limit),
       ),
       connection.endpoint,
-      (error) => this.#onEnd(stream, { connection, error }),
+      (error) => this.#onEnd(stream, error),
     );
-    this.#streams.set(stream, connection);
+    // Its responses so far have been delivered, so it cannot start over at another member.
+    this.#register(stream, call.reached, "wait");
     return stream;
   }
 
-  #onEnd(
-    stream: Cancellable,
-    { connection, error }: { connection: GrpcConnection; error: ClientError | undefined },
-  ): void {
+  #register(stream: Cancellable, reached: Reached, onStall: ConnectionUse["onStall"]): void {
+    const cancel = (reason: ClientError): void => stream.cancel(reason);
+    const untrack = reached.connection.track(cancel);
+    const endUse = this.#caller.members.use(reached.connection, { kind: "stream", requestBytes: 0, onStall, cancel });
+    const release = (): void => {
+      untrack();
+      endUse();
+    };
+    this.#streams.set(stream, { ...reached, release });
+  }
+
+  #onEnd(stream: Cancellable, error: ClientError | undefined): void {
+    const open = this.#streams.get(stream);
+    if (open === undefined) return;
     this.#streams.delete(stream);
-    if (error?.isTransient === true) this.#caller.avoid(connection);
+    open.release();
+    if (error === undefined) return;
+    this.#caller.members.failed(open.connection, error);
+    this.#caller.tokens.rejected(open.metadata.find(([name]) => name === "token")?.[1] ?? "", error);
   }
 }

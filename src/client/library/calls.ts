@@ -1,6 +1,7 @@
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 import type { Client as ClusterClient } from "../core/index.ts";
 import { isRepeatable } from "../light/index.ts";
+import { libraryLimits } from "./limits.ts";
 import { publicError } from "./translate-error.ts";
 import type { CallOptions } from "./types.ts";
 
@@ -8,14 +9,16 @@ import type { CallOptions } from "./types.ts";
 interface Limit {
   readonly signal: AbortSignal | undefined;
   readonly timeoutMs: number;
+  readonly failsOnStall: boolean;
+  readonly outlastsOutages: boolean;
 }
 
 /** Makes calls with the library's timeout and error types. Shared by all parts of the library. */
 export class Calls {
   readonly cluster: ClusterClient;
-  readonly #timeoutMs: number;
+  readonly #timeoutMs: number | undefined;
 
-  constructor(cluster: ClusterClient, timeoutMs: number) {
+  constructor(cluster: ClusterClient, timeoutMs: number | undefined) {
     this.cluster = cluster;
     this.#timeoutMs = timeoutMs;
   }
@@ -30,15 +33,25 @@ export class Calls {
     return this.run(call, { ...options, isRepeatable: isRepeatable(method.path) });
   }
 
+  /** A program that has set a timeout has said how long it wants to wait for the outcome of a write. */
+  limitFor({ signal, timeoutMs = this.#timeoutMs }: CallOptions): Limit {
+    return {
+      signal,
+      timeoutMs: timeoutMs ?? libraryLimits.callMs,
+      failsOnStall: timeoutMs === undefined,
+      outlastsOutages: timeoutMs === Number.POSITIVE_INFINITY,
+    };
+  }
+
   /** Runs a call on the underlying client. @throws {EtcdError} */
   async run<T>(
     call: (limit: Limit) => Promise<T>,
     options: CallOptions & { readonly isRepeatable: boolean },
   ): Promise<T> {
-    const { isRepeatable, signal, timeoutMs = this.#timeoutMs } = options;
+    const { isRepeatable, signal } = options;
     signal?.throwIfAborted();
     try {
-      return await call({ signal, timeoutMs });
+      return await call(this.limitFor(options));
     } catch (error) {
       throw publicError(error, { isRepeatable, signal });
     }

@@ -9,7 +9,6 @@ import { NamedElection } from "./election.ts";
 import { toKeyValue } from "./key-value.ts";
 import { Leases } from "./lease.ts";
 import type { Election, Lease, LeaseOptions, Lock, LockOptions } from "./lease-types.ts";
-import { libraryLimits } from "./limits.ts";
 import { acquire, tryAcquire } from "./lock.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
 import { createMembersApi } from "./members.ts";
@@ -53,7 +52,7 @@ export class Client implements AsyncDisposable {
 
   /** @throws {TypeError} for an invalid option @throws {Error} if a TLS file cannot be used */
   constructor(options: ClientOptions) {
-    const { timeoutMs = libraryLimits.callMs } = options;
+    const { timeoutMs } = options;
     const clusterOptions = toClusterOptions(options);
     const connect = (endpoints: readonly string[]) =>
       new Calls(new ClusterClient({ ...clusterOptions, endpoints }), timeoutMs);
@@ -166,7 +165,7 @@ export class Client implements AsyncDisposable {
 /** @throws {TypeError} */
 function toClusterOptions(options: ClientOptions): ClusterOptions {
   const { credentials, endpoints, tls } = options;
-  return { endpoints: typeof endpoints === "string" ? [endpoints] : endpoints, credentials, tls };
+  return { endpoints: typeof endpoints === "string" ? [endpoints] : endpoints, credentials, tls, probesMembers: true };
 }
 
 const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];

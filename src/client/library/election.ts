@@ -1,17 +1,11 @@
-import { setTimeout as pause } from "node:timers/promises";
-import { Election as ClusterElection, ElectionError, SessionExpired } from "../core/index.ts";
-import { ClientError } from "../light/index.ts";
+import { Election as ClusterElection, ElectionError } from "../core/index.ts";
 import { toBuffer } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import { EtcdError } from "./error.ts";
 import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
 import type { HeldLease, Leases } from "./lease.ts";
 import type { Election, Leadership, LockOptions } from "./lease-types.ts";
-import { libraryLimits } from "./limits.ts";
 import type { Owner } from "./owner.ts";
 import { runAsOwner } from "./run-as-owner.ts";
-import { transact } from "./transact.ts";
-import { compare } from "./transaction.ts";
 import { publicError } from "./translate-error.ts";
 import type { Bytes, CallOptions, KeyValue } from "./types.ts";
 import { waitForOwnership } from "./wait-for-ownership.ts";
@@ -34,13 +28,8 @@ export class NamedElection implements Election {
     const proclaimed = toBuffer(value, "value");
     const join = async ({ session }: HeldLease, signal: AbortSignal) => {
       const election = new ClusterElection(session, this.name);
-      await election.campaign(proclaimed, { signal });
-      const { key, revision } = election;
-      // The key may have been deleted during the wait.
-      const own = { if: [compare(key).createRevision("=", revision)] };
-      const { succeeded } = await transact(this.#parts.calls, own, { signal });
-      if (!succeeded) throw new SessionExpired();
-      return { key, revision };
+      await election.campaign(proclaimed, { signal, failsOnStall: true });
+      return { key: election.key, revision: election.revision };
     };
     const what = `leadership of ${JSON.stringify(this.name)}`;
     return (await waitForOwnership({ ...this.#parts, join, what }, options))!;
@@ -68,19 +57,11 @@ export class NamedElection implements Election {
   }: {
     readonly signal?: AbortSignal | undefined;
   } = {}): AsyncGenerator<KeyValue, undefined, void> {
-    for (;;) {
-      try {
-        for await (const { kvs } of this.#asObserver().observe({ signal })) {
-          yield new DecodedKeyValue(kvs[0]!);
-        }
-        return undefined;
-      } catch (error) {
-        // After a disconnect long enough for a compaction, restart from the current leader.
-        if (error instanceof ClientError && error.compactRevision !== undefined) continue;
-        const translated = publicError(error, { isRepeatable: true, signal });
-        if (!(translated instanceof EtcdError && translated.retry === "safe")) throw translated;
-        await pause(libraryLimits.queueAgainMs);
-      }
+    try {
+      for await (const { kvs } of this.#asObserver().observe({ signal })) yield new DecodedKeyValue(kvs[0]!);
+      return undefined;
+    } catch (error) {
+      throw publicError(error, { isRepeatable: true, signal });
     }
   }
 

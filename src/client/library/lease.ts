@@ -82,3 +82,8 @@ export class Leases {
     await Promise.all([...this.#held].map((lease) => lease.close()));
   }
 }
+
+/** Whether an operation that writes a key with its own lease should start over. */
+export function isWorthNewLease(error: unknown): boolean {
+  return error instanceof EtcdError && (error.retry !== "useless" || error.code === "LEASE_NOT_FOUND");
+}

@@ -6,6 +6,4 @@ export const libraryLimits = {
   ttlSeconds: 15,
   /** Timeout for releasing a lease, lock or leadership, as the server may be unreachable. */
   closeMs: 5_000,
-  /** Delay before retrying to acquire a lock or to observe an election. */
-  queueAgainMs: 100,
 } as const;

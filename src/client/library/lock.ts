@@ -13,7 +13,7 @@ export async function acquire(
 ): Promise<Owner> {
   const join = async (lease: HeldLease, signal: AbortSignal) => {
     const mutex = new Mutex(lease.session, name);
-    await mutex.lock({ signal });
+    await mutex.lock({ signal, failsOnStall: true });
     return { key: mutex.key, revision: mutex.revision };
   };
   return (await waitForOwnership({ ...parts, join, what: describeLock(name) }, options))!;
@@ -27,10 +27,11 @@ export function tryAcquire(
 ): Promise<Owner | undefined> {
   const join = async (lease: HeldLease, signal: AbortSignal) => {
     const mutex = new Mutex(lease.session, name);
-    const isFree = await mutex.tryLock({ signal });
+    const isFree = await mutex.tryLock({ signal, failsOnStall: true });
     return isFree ? { key: mutex.key, revision: mutex.revision } : undefined;
   };
-  return waitForOwnership({ ...parts, join, what: describeLock(name) }, options);
+  const { timeoutMs } = parts.calls.limitFor(options);
+  return waitForOwnership({ ...parts, join, what: describeLock(name) }, { ...options, timeoutMs });
 }
 
 /** @throws {TypeError} */

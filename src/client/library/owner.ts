@@ -2,6 +2,7 @@ import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
 import type { HeldLease } from "./lease.ts";
 import type { Leadership, Lock } from "./lease-types.ts";
+import { rereadKey } from "./range-reader.ts";
 import { transact } from "./transact.ts";
 import { compare, op } from "./transaction.ts";
 import type { Condition } from "./transaction-types.ts";
@@ -37,7 +38,10 @@ export class Owner implements Lock, Leadership {
     const loseWithLease = () => this.#lose(lease.lost.reason);
     if (lease.lost.aborted) loseWithLease();
     else lease.lost.addEventListener("abort", loseWithLease, { once: true });
-    this.#followKey().catch((error: unknown) => this.#lose(error));
+    this.#followKey().catch((error: unknown) => {
+      // The end of the session cancels a pending read, also after a release.
+      if (!lease.session.lost.aborted) this.#lose(error);
+    });
   }
 
   get lost(): AbortSignal {
@@ -75,8 +79,8 @@ export class Owner implements Lock, Leadership {
     for await (const { type } of this.#watch) {
       if (type === "delete") this.#lose("its key was deleted");
       if (type !== "compacted") continue;
-      const { succeeded } = await transact(this.#calls, { if: [this.isOwned] }, {});
-      if (!succeeded) this.#lose("its key was deleted");
+      const current = await rereadKey(this.#calls, this.key, this.#lease.session.lost);
+      if (current?.createRevision !== this.revision) this.#lose("its key was deleted");
     }
   }
 

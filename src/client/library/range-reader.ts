@@ -1,8 +1,9 @@
 import type { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { type KeyRange, readInParts } from "../light/index.ts";
+import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import { DecodedKeyValue } from "./key-value.ts";
-import type { KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
+import type { Bytes, KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
 
 type Page = IteratorResult<etcdserverpb.RangeResponse, void>;
 
@@ -50,4 +51,10 @@ export class RangeReader implements KeyValues {
     this.#first ??= this.#parts.next();
     return this.#first;
   }
+}
+
+/** Reads a key after a gap in its watch, through any outage. @throws {EtcdError} */
+export async function rereadKey(calls: Calls, key: Bytes, signal: AbortSignal): Promise<KeyValue | undefined> {
+  const options = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+  return (await new RangeReader(calls, toWireRange(key), options).toArray())[0];
 }

@@ -1,5 +1,5 @@
 import { type EtcdErrorKind, etcdErrors } from "../../platform/base/index.ts";
-import { ClientError, Status } from "../light/index.ts";
+import { ClientError, isOutage, Status } from "../policy/index.ts";
 import { EtcdError, type EtcdErrorCode, type Retry } from "./error.ts";
 
 /** Errors whose gRPC status is not specific enough, or depends on the cluster version. */
@@ -57,7 +57,7 @@ function classifyRetry(error: ClientError, code: EtcdErrorCode, isRepeatable: bo
   // A timeout before any server was reached has the dial error as its cause.
   const isUnsent = error.isUnsent || error.cause instanceof ClientError;
   if (code !== "CLOSED" && (isUnsent || transientRejections.has(code))) return "safe";
-  if (error.isTransient) return isRepeatable ? "safe" : "unsafe";
+  if (isOutage(error)) return isRepeatable ? "safe" : "unsafe";
   return "useless";
 }
 

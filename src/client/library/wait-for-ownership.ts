@@ -1,11 +1,11 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { SessionExpired } from "../core/index.ts";
+import { backoffMs } from "../policy/index.ts";
 import { abortWith, untilAborted } from "./abort-with.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
-import type { HeldLease, Leases } from "./lease.ts";
+import { type HeldLease, isWorthNewLease, type Leases } from "./lease.ts";
 import type { LockOptions } from "./lease-types.ts";
-import { libraryLimits } from "./limits.ts";
 import { Owner } from "./owner.ts";
 import { publicError } from "./translate-error.ts";
 
@@ -43,10 +43,10 @@ export async function waitForOwnership(queue: Queue, options: LockOptions): Prom
     ? setTimeout(() => waiting.abort(timeoutError(queue.what, timeoutMs)), timeoutMs)
     : undefined;
   try {
-    for (;;) {
+    for (let failures = 1; ; failures++) {
       const outcome = await tryOnce(queue, ttlSeconds, waiting.signal);
       if (outcome !== "again") return outcome;
-      await pause(libraryLimits.queueAgainMs);
+      await pause(backoffMs(failures, Math.random()), undefined, { signal: waiting.signal }).catch(() => {});
     }
   } finally {
     clearTimeout(timer);
@@ -72,7 +72,7 @@ async function tryOnce(
     signal.throwIfAborted();
     const translated = publicError(error, { isRepeatable: true, signal });
     const isLost = lease.lost.aborted || error instanceof SessionExpired;
-    if (isLost || (translated instanceof EtcdError && translated.retry !== "useless")) return "again";
+    if (isLost || isWorthNewLease(translated)) return "again";
     throw translated;
   } finally {
     joining.abort();

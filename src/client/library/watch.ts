@@ -170,7 +170,7 @@ export class KeyWatch implements Watch {
           if (only !== "delete") yield new DecodedPutEvent(kv, present);
         }
       } catch (error) {
-        if (!(error instanceof EtcdError && error.code === "COMPACTED")) throw error;
+        if (!(error instanceof EtcdError && ["COMPACTED", "FUTURE_REVISION"].includes(error.code))) throw error;
         throw new ClientError({ ...etcdErrors.Compacted, compactRevision: revision });
       }
       yield { type: "synced", revision };

@@ -1,22 +1,27 @@
-// Implements what all clients share, whatever their transport: choosing a server, attaching the token, and retrying.
+// Runs calls by the rules of `client/policy`, whatever their transport, and attaches the token.
 import { apiVersion, assert } from "../../platform/base/index.ts";
+import { type Codec, etcdserverpb, type MethodDescriptor, ProtobufError, services } from "../../wire/protobuf/index.ts";
 import {
-  type Codec,
-  type etcdserverpb,
-  type MethodDescriptor,
-  ProtobufError,
-  services,
-} from "../../wire/protobuf/index.ts";
-import { CallLimit } from "./call-limit.ts";
-import { ClientError, closedError } from "./client-error.ts";
+  attemptPauseMs,
+  backoffMs,
+  CallLimit,
+  ClientError,
+  chooseStallAction,
+  closedError,
+  isOutage,
+  isRepeatable,
+  MemberSelector,
+  Status,
+  shouldRetry,
+} from "../policy/index.ts";
 import type { CallOptions, ClientSettings, Metadata, UnaryCaller } from "./client-options.ts";
 import type { Connection } from "./connection.ts";
-import { Dialer } from "./dialer.ts";
-import { attemptPauseMs, needsNewToken, shouldRetry } from "./retry-rules.ts";
-import { Status } from "./status.ts";
+import type { Endpoint } from "./endpoint.ts";
+import { clientLimits } from "./limits.ts";
 import { TokenSource } from "./token-source.ts";
 
 const { Authenticate } = services["etcdserverpb.Auth"];
+const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** The version of etcd's API that this client speaks; servers count clients by version. */
 const clientVersion: Metadata = [["client-api-version", apiVersion]];
@@ -31,23 +36,38 @@ interface Attempted {
 /** One attempt at one server. */
 type Attempt<C, T> = (connection: C, metadata: Metadata, limit: CallLimit) => Promise<T>;
 
+interface Call<C, T> {
+  readonly path: string;
+  readonly options: CallOptions;
+  readonly attempt: Attempt<C, T>;
+  readonly requestBytes?: number;
+  readonly isLogin?: boolean;
+}
+
 export class Caller<C extends Connection> implements UnaryCaller {
   readonly endpoints: readonly string[];
+  readonly members: MemberSelector<C>;
+  readonly tokens: TokenSource;
   readonly #settings: ClientSettings;
-  readonly #dialer: Dialer<C>;
-  readonly #tokens: TokenSource | undefined;
-  readonly #limits = new Set<CallLimit>();
-  #isClosed = false;
+  /** Ends when the client is closed. */
+  readonly #life: CallLimit;
 
-  /** `connections`: one for each endpoint, in the same order. */
-  constructor(settings: ClientSettings, connections: readonly C[]) {
+  constructor(
+    settings: ClientSettings,
+    dial: (to: Endpoint, settings: ClientSettings, limit: CallLimit) => Promise<C>,
+  ) {
+    const { deps, whenUnreachable } = settings;
     this.#settings = settings;
+    this.#life = new CallLimit(deps, {});
     this.endpoints = settings.endpoints.map(({ text }) => text);
-    this.#dialer = new Dialer(connections, settings);
-    const { credentials } = settings;
-    if (credentials !== undefined) {
-      this.#tokens = new TokenSource(credentials, (request) => this.#authenticate(request));
-    }
+    this.members = new MemberSelector({
+      deps,
+      whenUnreachable,
+      endpoints: this.endpoints,
+      dial: (at, limit) => dial(settings.endpoints[at]!, settings, limit),
+      probe: settings.probesMembers ? (connection, limit) => this.#probe(connection, limit) : undefined,
+    });
+    this.tokens = new TokenSource(settings.credentials, (request, timeoutMs) => this.#authenticate(request, timeoutMs));
   }
 
   async unary<Request, Response>(
@@ -64,89 +84,95 @@ export class Caller<C extends Connection> implements UnaryCaller {
         message: `trying to send message larger than max (${message.length} vs. ${sendBytesMax})`,
       });
     }
-    const response = await this.call(path, options, (connection, metadata, limit) =>
-      connection.send({ path, message, metadata }, limit),
-    );
-    return decodeResponse(method, response);
+    const attempt: Attempt<C, Buffer> = (connection, metadata, limit) =>
+      connection.send({ path, message, metadata }, limit);
+    return decodeResponse(method, await this.#run({ path, options, attempt, requestBytes: message.length }));
   }
 
+  /** As in upstream's client, this login has the dial timeout. */
   async authenticate(options: CallOptions = {}): Promise<void> {
-    const limit = this.#open(options);
-    try {
-      await this.#tokens?.token(limit);
-    } finally {
-      this.#release(limit);
-    }
+    const limit = new CallLimit(this.#settings.deps, options);
+    await limit.race(this.tokens.logIn(this.#settings.dialTimeoutMs)).finally(() => limit.release());
   }
 
   /**
    * Runs `attempt` until it succeeds, its error is not retryable, or a limit is reached.
    * @throws {ClientError}
    */
-  async call<T>(path: string, options: CallOptions, attempt: Attempt<C, T>): Promise<T> {
-    const limit = this.#open(options);
-    try {
-      return await this.#callWithRetries(path, limit, { options, attempt, tokens: this.#tokens });
-    } finally {
-      this.#release(limit);
-    }
+  call<T>(path: string, options: CallOptions, attempt: Attempt<C, T>): Promise<T> {
+    return this.#run({ path, options, attempt });
   }
 
-  /** Discards the current token, so that the next call logs in again. */
-  async renewToken(): Promise<void> {
-    await this.#tokens?.renew();
-  }
-
-  /** Makes the next call try other servers first. Call this after a request on the connection has failed. */
-  avoid(connection: C): void {
-    this.#dialer.avoid(connection);
-  }
-
-  /** Like `avoid`, for a server that is known to be unhealthy. */
+  /** Makes the next call try other servers first. */
   leave(endpoint: string): void {
-    this.#dialer.leave(endpoint);
+    this.members.avoid(endpoint);
   }
 
   close(): void {
-    this.#isClosed = true;
-    const error = closedError();
-    for (const limit of this.#limits) limit.end(error);
-    this.#dialer.close();
+    this.#life.end(closedError());
+    this.members.close();
   }
 
-  async #callWithRetries<T>(
-    path: string,
-    limit: CallLimit,
-    how: { options: CallOptions; attempt: Attempt<C, T>; tokens: TokenSource | undefined },
-  ): Promise<T> {
-    const { attemptsMax, deps } = this.#settings;
+  async #run<T>(call: Call<C, T>): Promise<T> {
+    const limit = new CallLimit(this.#settings.deps, call.options);
+    const detach = this.#life.onEnd((error) => limit.end(error));
+    const outlastsOutages = call.options.outlastsOutages === true && isRepeatable(call.path);
+    try {
+      for (let failures = 1; ; failures++) {
+        try {
+          return await this.#runAttempts(call, limit);
+        } catch (error) {
+          if (!outlastsOutages || limit.error !== undefined || !(error instanceof ClientError && isOutage(error)))
+            throw error;
+          await limit.pause(backoffMs(failures, limit.deps.fraction()));
+        }
+      }
+    } finally {
+      detach();
+      limit.release();
+    }
+  }
+
+  async #runAttempts<T>(call: Call<C, T>, limit: CallLimit): Promise<T> {
+    const { path, options, requestBytes = 0, isLogin = false } = call;
     const endpoints = this.endpoints.length;
-    let isTokenRenewed = false;
+    let isTokenRenewed = isLogin;
+    let onStall = chooseStallAction(path, options);
     for (let attempt = 0; ; attempt += 1) {
-      await limit.pause(attemptPauseMs(attempt, endpoints, deps.fraction()));
-      const connection = await this.#reach(limit, { path, attempt });
-      const token = await how.tokens?.token(limit);
+      await limit.pause(attemptPauseMs(attempt, endpoints, limit.deps.fraction()));
+      let connection = await this.#reach(limit, { path, attempt });
+      let token = isLogin ? "" : this.tokens.current;
+      if (token === undefined) {
+        token = await this.tokens.logInWithin(limit);
+        // The login may have failed over.
+        connection = await this.#reach(limit, { path, attempt });
+      }
+      const part = limit.within();
+      const cancel = (reason: ClientError): void => part.end(reason);
+      const release = this.members.use(connection, { kind: "call", requestBytes, onStall, cancel });
       try {
-        return await how.attempt(connection, buildMetadata(how.options, token), limit);
+        return await call.attempt(connection, buildMetadata(options, token), part);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
         this.#report(error, { path, attempt, endpoint: connection.endpoint });
+        this.members.failed(connection, error);
+        this.tokens.rejected(token, error);
         if (limit.error !== undefined) throw limit.error;
-        if (attempt + 1 >= attemptsMax) throw error;
-        if (needsNewToken(error, how.tokens !== undefined) && !isTokenRenewed) {
-          isTokenRenewed = true;
-          await how.tokens?.drop(token);
-          continue;
-        }
-        if (!shouldRetry(error, { path, endpoints })) throw error;
-        this.#dialer.avoid(connection);
+        if (attempt + 1 >= this.#settings.attemptsMax) throw error;
+        // A call moves only once, because it may itself be what stalls the members.
+        if (part.error !== undefined) onStall = "wait";
+        if (this.tokens.isCuredByLogin(error) && !isTokenRenewed) isTokenRenewed = true;
+        else if (!shouldRetry(error, { path, endpoints })) throw error;
+      } finally {
+        release();
+        part.release();
       }
     }
   }
 
   async #reach(limit: CallLimit, call: { path: string; attempt: number }): Promise<C> {
     try {
-      return await this.#dialer.reach(limit);
+      return await this.members.reach(limit);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       const { cause } = error;
@@ -160,35 +186,43 @@ export class Caller<C extends Connection> implements UnaryCaller {
     }
   }
 
-  /** Logs in. Several calls may wait for the token, so the login has its own timeout instead of the first caller's. */
-  async #authenticate(request: etcdserverpb.AuthenticateRequest): Promise<etcdserverpb.AuthenticateResponse> {
+  /**
+   * A login gets at least the dial timeout, so that calls with a very short timeout still obtain a token in the end.
+   */
+  async #authenticate(
+    request: etcdserverpb.AuthenticateRequest,
+    timeoutMs: number,
+  ): Promise<etcdserverpb.AuthenticateResponse> {
     const { path } = Authenticate;
     const message = Authenticate.request.encode(request);
-    const limit = this.#open({ timeoutMs: this.#settings.dialTimeoutMs });
-    const attempt: Attempt<C, Buffer> = (connection, metadata) => connection.send({ path, message, metadata }, limit);
+    const options = { timeoutMs: Math.max(timeoutMs, this.#settings.dialTimeoutMs) };
+    const attempt: Attempt<C, Buffer> = (connection, metadata, limit) =>
+      connection.send({ path, message, metadata }, limit);
+    return decodeResponse(Authenticate, await this.#run({ path, options, attempt, isLogin: true }));
+  }
+
+  /**
+   * A linearizable member list needs a quorum, but no permission on any key. Upstream 3.4 ignores that flag, and shows
+   * only that it has a leader. A probe never waits for a login, which may depend on the probe's result.
+   */
+  async #probe(connection: C, limit: CallLimit): Promise<void> {
+    const token = this.tokens.current ?? "";
+    const message = MemberList.request.encode(etcdserverpb.MemberListRequest.create({ linearizable: true }));
+    const metadata = buildMetadata({ requiresLeader: true }, token);
     try {
-      const how = { options: {}, attempt, tokens: undefined };
-      return decodeResponse(Authenticate, await this.#callWithRetries(path, limit, how));
-    } finally {
-      this.#release(limit);
+      await connection.send({ path: MemberList.path, message, metadata }, limit);
+    } catch (error) {
+      if (error instanceof ClientError && token === this.tokens.current) {
+        this.tokens.rejected(token, error);
+        this.tokens.logIn(clientLimits.loginMsMax).catch(() => {});
+      }
+      throw error;
     }
   }
 
   #report(error: ClientError, { path, attempt, endpoint = this.endpoints[0] }: Attempted): void {
     assert(endpoint !== undefined, "a client has an endpoint");
     this.#settings.onFailedAttempt({ method: path, attempt, endpoint, error });
-  }
-
-  #open(options: CallOptions): CallLimit {
-    const limit = new CallLimit(this.#settings.deps, options);
-    if (this.#isClosed) limit.end(closedError());
-    else this.#limits.add(limit);
-    return limit;
-  }
-
-  #release(limit: CallLimit): void {
-    limit.release();
-    this.#limits.delete(limit);
   }
 }
 
@@ -207,8 +241,8 @@ function dialFailure({ message }: ClientError): string {
   return `latest balancer error: last connection error: connection error: desc = "${message}"`;
 }
 
-function buildMetadata(options: CallOptions, token: string | undefined): Metadata {
+function buildMetadata(options: CallOptions, token: string): Metadata {
   const leader = options.requiresLeader === true ? requiresLeader : [];
-  const user: Metadata = token === undefined || token === "" ? [] : [["token", token]];
+  const user: Metadata = token === "" ? [] : [["token", token]];
   return [...clientVersion, ...leader, ...user, ...(options.metadata ?? [])];
 }

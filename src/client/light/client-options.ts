@@ -1,6 +1,6 @@
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
-import type { ClientError } from "./client-error.ts";
-import { type ClientDeps, systemDeps } from "./deps.ts";
+import type { ClientDeps, ClientError } from "../policy/index.ts";
+import { systemDeps } from "./deps.ts";
 import { type Endpoint, parseEndpoint } from "./endpoint.ts";
 import { clientLimits } from "./limits.ts";
 import { readTlsFiles, TlsFiles, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
@@ -53,6 +53,11 @@ export interface ClientOptions {
    * @default "wait"
    */
   readonly whenUnreachable?: "wait" | "fail";
+  /**
+   * Probes a member whose responses are overdue, and leaves it if another connection makes progress.
+   * @default true with several endpoints
+   */
+  readonly probesMembers?: boolean;
   readonly onFailedAttempt?: (attempt: FailedAttempt) => void;
   readonly deps?: ClientDeps;
 }
@@ -65,6 +70,10 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   /** A server without a leader rejects the call. */
   readonly requiresLeader?: boolean;
+  /** For a part of a long-lived operation: a repeatable call is retried through any outage, until its limit. */
+  readonly outlastsOutages?: boolean;
+  /** A write fails before its timeout if its member has stalled while another one makes progress. */
+  readonly failsOnStall?: boolean;
   /** Additional metadata to send with the call. */
   readonly metadata?: Metadata;
 }
@@ -100,6 +109,7 @@ export interface ClientSettings {
   readonly streamWindowBytes: number | undefined;
   readonly attemptsMax: number;
   readonly whenUnreachable: "wait" | "fail";
+  readonly probesMembers: boolean;
   readonly onFailedAttempt: (attempt: FailedAttempt) => void;
   readonly deps: ClientDeps;
 }
@@ -125,6 +135,7 @@ export function resolveClientSettings(options: ClientOptions): ClientSettings {
     streamWindowBytes: options.streamWindowBytes,
     attemptsMax: options.attemptsMax ?? clientLimits.attemptsMax,
     whenUnreachable: options.whenUnreachable ?? "wait",
+    probesMembers: options.probesMembers ?? options.endpoints.length > 1,
     onFailedAttempt: options.onFailedAttempt ?? (() => {}),
     deps: options.deps ?? systemDeps,
   };

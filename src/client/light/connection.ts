@@ -1,4 +1,4 @@
-import type { CallLimit } from "./call-limit.ts";
+import type { CallLimit, MemberConnection } from "../policy/index.ts";
 import type { Metadata } from "./client-options.ts";
 import type { BodySink } from "./unary-call.ts";
 
@@ -11,17 +11,11 @@ export interface UnaryRequest {
   readonly sink?: BodySink | undefined;
 }
 
-/** The connection to one server: opened when needed, and again after it broke. */
-export interface Connection {
-  /** The endpoint as the user wrote it. */
-  readonly endpoint: string;
-  readonly isOpen: boolean;
-  /** Resolves once requests can be sent. @throws {ClientError} whose message says why not */
-  open(limit: CallLimit): Promise<void>;
+/** A connection that carries unary calls. */
+export interface Connection extends MemberConnection {
   /**
    * Sends the request once and returns the response's message.
    * @throws {ClientError} also if the connection is not open
    */
   send(request: UnaryRequest, limit: CallLimit): Promise<Buffer>;
-  close(): void;
 }

@@ -1,13 +1,4 @@
-import type { MonotonicMs, Timer } from "../../platform/base/index.ts";
-
-/** The client's sources of time and randomness. */
-export interface ClientDeps {
-  monotonicMs(): MonotonicMs;
-  /** Calls `run` once after `delayMs`. Keeps the process alive, as a waiting call is unfinished work. */
-  after(delayMs: number, run: () => void): Timer;
-  /** Uniformly distributed over 0 <= n < 1. */
-  fraction(): number;
-}
+import type { ClientDeps } from "../policy/index.ts";
 
 /** Longest delay of Node's timers; a longer one would fire at once. */
 const delayMsMax = 2 ** 31 - 1;

@@ -1,13 +1,12 @@
-import { ClientError } from "./client-error.ts";
-import type { ClientDeps } from "./deps.ts";
+import type { ClientDeps } from "../policy/index.ts";
+import { type CallLimit, ClientError, Status } from "../policy/index.ts";
 import { formatDialError } from "./dial-errors.ts";
 import { dialSocket } from "./dial-socket.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { Http2Session, type Keepalive } from "./http2-session.ts";
-import { Status } from "./status.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 
-export interface SessionPlan {
+interface SessionPlan {
   readonly endpoint: Endpoint;
   readonly tls: TlsMaterial | undefined;
   readonly timeoutMs: number;
@@ -16,21 +15,14 @@ export interface SessionPlan {
   readonly streamWindowBytes?: number | undefined;
 }
 
-/** A session being opened. */
-interface Opening {
-  /** @throws {ClientError} UNAVAILABLE */
-  readonly session: Promise<Http2Session>;
-  abandon(): void;
-}
-
-/** Dials, and waits for the server's SETTINGS. */
-export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive, streamWindowBytes }: SessionPlan): Opening {
+/** Dials, and waits for the server's SETTINGS. @throws {ClientError} UNAVAILABLE, or the error of the limit */
+export async function dialSession(plan: SessionPlan, limit: CallLimit): Promise<Http2Session> {
+  const { endpoint, tls, timeoutMs, deps, keepalive, streamWindowBytes } = plan;
   const dialling = dialSocket(endpoint, tls);
   const session = new Promise<Http2Session>((resolve, reject) => {
     const fail = (error: Error) => {
       timer.cancel();
       reject(error);
-      dialling.abandon();
     };
     const timer = deps.after(timeoutMs, () => fail(unavailable(formatDialError(endpoint, new Error("i/o timeout")))));
     dialling.connected.then(
@@ -50,7 +42,12 @@ export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive, streamW
       (error: unknown) => fail(unavailable(formatDialError(endpoint, error))),
     );
   });
-  return { session, abandon: () => dialling.abandon() };
+  try {
+    return await limit.race(session);
+  } catch (error) {
+    dialling.abandon();
+    throw error;
+  }
 }
 
 function unavailable(message: string): ClientError {

@@ -1,7 +1,6 @@
 // Interprets the headers and trailers of a gRPC response (gRPC over HTTP/2; texts as in grpc-go).
 import type { ResponseHead } from "../../wire/http2/index.ts";
-import { ClientError } from "./client-error.ts";
-import { Status } from "./status.ts";
+import { ClientError, Status } from "../policy/index.ts";
 
 const codeOfHttpStatus: Readonly<Record<number, number>> = {
   400: Status.internal,

@@ -5,11 +5,10 @@ import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import { assert, type Timer } from "../../platform/base/index.ts";
 import { ErrorCode, Http2ClientConnection, type Http2Limits, http2Limits } from "../../wire/http2/index.ts";
-import { ClientError } from "./client-error.ts";
-import type { ClientDeps } from "./deps.ts";
+import type { ClientDeps } from "../policy/index.ts";
+import { ClientError, Status } from "../policy/index.ts";
 import { resetError } from "./grpc-response.ts";
 import { clientLimits } from "./limits.ts";
-import { Status } from "./status.ts";
 import { formatTlsError } from "./tls-errors.ts";
 import { startUnaryCall, type UnaryCallOptions, type UnaryOutcome } from "./unary-call.ts";
 
@@ -54,6 +53,7 @@ export class Http2Session {
   #isReady = false;
   #isEnded = false;
   #receivedMs = 0;
+  #receivedBytes = 0;
   #pingedMs: number | undefined;
   #keepaliveTimer: Timer | undefined;
 
@@ -64,11 +64,10 @@ export class Http2Session {
     // Registered first, so that calls fail with the socket's error and not with a reset from the connection.
     socket.on("error", (error: Error) => this.#fail(this.#readError(formatTlsError(error))));
     socket.on("close", () => this.#fail(this.#readError("EOF")));
-    if (keepalive !== undefined) {
-      socket.on("data", () => {
-        this.#receivedMs = deps.monotonicMs();
-      });
-    }
+    socket.on("data", (chunk: Buffer) => {
+      this.#receivedBytes += chunk.length;
+      if (keepalive !== undefined) this.#receivedMs = deps.monotonicMs();
+    });
     this.#connection = new Http2ClientConnection(socket, {
       limits:
         streamWindowBytes === undefined ? limits : { ...limits, streamWindowBytes, connectionWindowBytes: 2 ** 31 - 1 },
@@ -93,6 +92,10 @@ export class Http2Session {
   /** The server's SETTINGS have arrived, and it is not going away. */
   get isOpen(): boolean {
     return this.#isReady && !this.#isEnded;
+  }
+
+  get receivedBytes(): number {
+    return this.#receivedBytes;
   }
 
   /** `settle` is called once, unless the call is cancelled. @returns a function that cancels the call */

@@ -1,13 +1,17 @@
 // Unary calls, and what all clients of a cluster share.
-export { CallLimit } from "./call-limit.ts";
-export { Caller } from "./caller.ts";
+
+export type { ClientDeps } from "../policy/index.ts";
 export {
+  CallLimit,
   ClientError,
   type ClientErrorInit,
   closedError,
   formatStatusError,
   formatUpstreamError,
-} from "./client-error.ts";
+  isRepeatable,
+  Status,
+} from "../policy/index.ts";
+export { Caller } from "./caller.ts";
 export {
   type CallOptions,
   type ClientOptions,
@@ -19,16 +23,14 @@ export {
   type UnaryCaller,
 } from "./client-options.ts";
 export type { Connection, UnaryRequest } from "./connection.ts";
-export type { ClientDeps } from "./deps.ts";
-export { dialFailure } from "./dial-failure.ts";
+export { dialSession } from "./dial-session.ts";
 export { findEndpointProxy, startTls } from "./dial-socket.ts";
 export { type Endpoint, formatAuthority, parseEndpoint } from "./endpoint.ts";
 export { httpGet, httpGetStream } from "./http-get.ts";
 export { type KeyRange, prefixRange } from "./key-range.ts";
 export { LightClient } from "./light-client.ts";
+export { clientLimits } from "./limits.ts";
 export { readInParts } from "./read-in-parts.ts";
-export { isRepeatable } from "./retry-rules.ts";
-export { Status } from "./status.ts";
 export { TlsFileError, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
 export { tlsOfFlags } from "./tls-flags.ts";
 export { type BodyFlow, type BodySink, startUnaryCall } from "./unary-call.ts";

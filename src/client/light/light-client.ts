@@ -6,11 +6,6 @@ import { Http2Connection } from "./http2-connection.ts";
 export class LightClient extends Caller<Http2Connection> {
   /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
   constructor(options: ClientOptions) {
-    const settings = resolveClientSettings(options);
-    const { endpoints } = settings;
-    super(
-      settings,
-      endpoints.map((endpoint) => new Http2Connection(endpoint, settings)),
-    );
+    super(resolveClientSettings(options), Http2Connection.dial);
   }
 }

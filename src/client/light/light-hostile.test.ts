@@ -15,9 +15,8 @@ import {
   responseBytes,
   uint32Bytes,
 } from "../core/testing/raw-server.ts";
-import { ClientError } from "./client-error.ts";
+import { ClientError, Status } from "../policy/index.ts";
 import { LightClient } from "./light-client.ts";
-import { Status } from "./status.ts";
 
 const { Put } = services["etcdserverpb.KV"];
 const put = etcdserverpb.PutRequest.create({ key: Buffer.from("k") });

@@ -19,18 +19,10 @@ export const clientLimits = {
   partBytesWanted: 4 * mib,
   /** Attempts of one call (clientv3: defaultUnaryMaxRetries). */
   attemptsMax: 100,
-  /** Pause after every quorum of the endpoints has been tried (clientv3: defaultBackoffWaitBetween). */
-  attemptPauseMs: 25,
-  /** Pause after no endpoint accepted a connection: multiplied by the factor each time, up to the maximum. */
-  dialPauseMs: 25,
-  dialPauseMsMax: 1_000,
-  dialPauseFactor: 1.6,
-  /** Every pause varies by up to this fraction, so that clients do not all retry at once. */
-  jitterFraction: 0.1,
   /** Timeout for a connection to one server. */
   dialTimeoutMs: 2_000,
-  /** If a server has not accepted the connection after this time, the next one is tried as well. */
-  dialStaggerMs: 250,
+  /** The longest that one login waits. Calls with more time start another. */
+  loginMsMax: 30_000,
   /** The minimum ping interval. grpc-go enforces the same, because servers disconnect clients that ping too often. */
   keepaliveTimeMsMin: 10_000,
   keepaliveTimeoutMs: 6_000,

@@ -1,61 +1,77 @@
 import { etcdErrors } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { CallLimit } from "./call-limit.ts";
-import { ClientError } from "./client-error.ts";
+import { backoffMs, type CallLimit, ClientError, isStaleToken, Status } from "../policy/index.ts";
 import type { Credentials } from "./client-options.ts";
+import { clientLimits } from "./limits.ts";
 
-type Authenticate = (request: etcdserverpb.AuthenticateRequest) => Promise<etcdserverpb.AuthenticateResponse>;
+/** Sends the request without a token. @throws {ClientError} */
+type Authenticate = (
+  request: etcdserverpb.AuthenticateRequest,
+  timeoutMs: number,
+) => Promise<etcdserverpb.AuthenticateResponse>;
 
 /** A user's token: requested once for all calls that wait for it, and again when the servers no longer accept it. */
 export class TokenSource {
-  readonly #credentials: Credentials;
+  /** Undefined if there is no password to get a token with. */
+  readonly #request: etcdserverpb.AuthenticateRequest | undefined;
   readonly #authenticate: Authenticate;
-  #token: Promise<string | undefined> | undefined;
+  #token: string | undefined;
+  #login: Promise<string> | undefined;
 
-  /** `authenticate` sends a request without a token, with its own time limit, and throws `ClientError`. */
-  constructor(credentials: Credentials, authenticate: Authenticate) {
-    this.#credentials = credentials;
+  constructor(credentials: Credentials | undefined, authenticate: Authenticate) {
     this.#authenticate = authenticate;
+    if (credentials === undefined || "token" in credentials) this.#token = credentials?.token ?? "";
+    else
+      this.#request = etcdserverpb.AuthenticateRequest.create({
+        name: credentials.user,
+        password: credentials.password,
+      });
   }
 
-  /**
-   * Returns the token, logging in if necessary, or undefined if authentication is disabled.
-   * @throws {ClientError} if the user or password is rejected
-   */
-  async token(limit: CallLimit): Promise<string | undefined> {
-    const token = this.#token ?? this.#fetch();
-    this.#token = token;
-    try {
-      return await limit.race(token);
-    } catch (error) {
-      // A failed login is forgotten, so that the next call tries again. If only this call ended, the login is kept.
-      if (limit.error === undefined && this.#token === token) this.#token = undefined;
-      throw error;
+  /** The token. It is empty if none is needed, and undefined if a login is due. */
+  get current(): string | undefined {
+    return this.#token;
+  }
+
+  /** Logs in unless there is a token. `timeoutMs` applies only if no login is pending. @throws {ClientError} */
+  async logIn(timeoutMs: number): Promise<string> {
+    if (this.#token !== undefined) return this.#token;
+    this.#login ??= this.#fetch(timeoutMs).finally(() => {
+      this.#login = undefined;
+    });
+    return this.#login;
+  }
+
+  /** Like `logIn`, for as long as the limit allows. The shared login may have begun with less time. */
+  async logInWithin(limit: CallLimit): Promise<string> {
+    for (;;) {
+      try {
+        const leftMs = limit.deadlineMs - limit.deps.monotonicMs();
+        return await limit.race(this.logIn(Math.min(leftMs, clientLimits.loginMsMax)));
+      } catch (error) {
+        if (!(error instanceof ClientError) || error.code !== Status.deadlineExceeded) throw error;
+        await limit.pause(backoffMs(1, limit.deps.fraction()));
+      }
     }
   }
 
-  /** Discards a token that a server has rejected, unless another call has already replaced it. */
-  async drop(refused: string | undefined): Promise<void> {
-    const kept = this.#token;
-    if (kept === undefined || (await kept.catch(() => undefined)) !== refused) return;
-    if (this.#token === kept) this.#token = undefined;
+  /** Whether the server has rejected a request before doing anything, and would accept it after a login. */
+  isCuredByLogin({ message }: ClientError): boolean {
+    return this.#request !== undefined && (isStaleToken(message) || message.includes(etcdErrors.UserEmpty.message));
   }
 
-  /** Discards the current token, so that the next call fetches a new one. */
-  async renew(): Promise<void> {
-    await this.drop(await this.#token?.catch(() => undefined));
+  /** Discards the token if it is the cause of the error, unless another call has already replaced it. */
+  rejected(token: string, error: ClientError): void {
+    if (this.#token === token && this.isCuredByLogin(error)) this.#token = undefined;
   }
 
-  async #fetch(): Promise<string | undefined> {
-    if ("token" in this.#credentials) return this.#credentials.token;
-    const { user, password } = this.#credentials;
-    const request = etcdserverpb.AuthenticateRequest.create({ name: user, password });
+  async #fetch(timeoutMs: number): Promise<string> {
     try {
-      return (await this.#authenticate(request)).token;
+      this.#token = (await this.#authenticate(this.#request!, timeoutMs)).token;
     } catch (error) {
-      if (!(error instanceof ClientError)) throw error;
-      if (error.message === etcdErrors.AuthNotEnabled.message) return undefined;
-      throw error;
+      if (!(error instanceof ClientError) || error.message !== etcdErrors.AuthNotEnabled.message) throw error;
+      this.#token = "";
     }
+    return this.#token;
   }
 }

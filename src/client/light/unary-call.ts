@@ -7,9 +7,8 @@ import {
   type ResponseHead,
   type ResponseReceiver,
 } from "../../wire/http2/index.ts";
-import { ClientError } from "./client-error.ts";
+import { ClientError, Status } from "../policy/index.ts";
 import { checkHeaders, parseStatus } from "./grpc-response.ts";
-import { Status } from "./status.ts";
 
 /** gRPC's message prefix: one byte for compression, four for the length. */
 const prefixBytes = 5;

@@ -10,8 +10,9 @@ import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { ClientError } from "../../light/index.ts";
 import { Client } from "../client.ts";
 import { Election, ElectionError } from "./election.ts";
-import { Mutex, SessionExpired } from "./mutex.ts";
+import { Mutex } from "./mutex.ts";
 import { openSession, type Session } from "./session.ts";
+import { SessionExpired } from "./wait-for-turn.ts";
 
 const { DeleteRange, Range } = services["etcdserverpb.KV"];
 const { LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];

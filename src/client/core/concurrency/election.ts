@@ -14,7 +14,7 @@ import {
   type QueueSlot,
   replacement,
 } from "./ownership.ts";
-import { waitDeletes } from "./wait-deletes.ts";
+import { waitForTurn, watchUntilGap } from "./wait-for-turn.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 const { RangeResponse } = etcdserverpb;
@@ -58,19 +58,17 @@ export class Election {
 
   /**
    * Campaigns and waits until elected. Cancelling the wait withdraws the candidacy.
-   * @throws {ClientError}
+   * @throws {ClientError} @throws {SessionExpired}
    */
   async campaign(value: Buffer, time: CancelOptions = {}): Promise<void> {
-    const { session, prefix } = this.#slot;
     const claimed = await claim(this.#slot, value, time);
     this.#candidacy = { kind: "candidate", revision: claimed.revision };
     try {
       if (claimed.value !== undefined && !claimed.value.equals(value)) await this.proclaim(value, time);
-      const createdUpTo = claimed.revision - 1;
-      await waitDeletes(session.client, { prefix, createdUpTo, signal: time.signal });
+      await waitForTurn({ ...this.#slot, revision: claimed.revision }, time);
     } catch (error) {
       // If no server can be reached, the key is deleted when the lease expires.
-      await this.#resign({ timeoutMs: streamLimits.leaveQueueMs }).catch(() => {});
+      await this.resign({ timeoutMs: streamLimits.leaveQueueMs }).catch(() => {});
       throw error;
     }
     this.#header = claimed.header;
@@ -91,11 +89,7 @@ export class Election {
   }
 
   /** Resigns; does nothing if it is not a candidate. @throws {ClientError} */
-  resign(): Promise<void> {
-    return this.#resign({});
-  }
-
-  async #resign(time: CallOptions): Promise<void> {
+  async resign(time: CallOptions = {}): Promise<void> {
     if (this.#candidacy.kind === "none") return;
     const { revision } = this.#candidacy;
     this.#candidacy = { kind: "none" };
@@ -112,65 +106,41 @@ export class Election {
   }
 
   /**
-   * Yields the current leader, and then every change of leader or proclamation, until the signal aborts.
+   * Yields the current leader, and then every change of leader or proclamation, until the signal aborts. After a
+   * compaction or a restore it continues with the current leader, unless that was the last one yielded.
    * @throws {ClientError}
    */
-  async *observe(time: CancelOptions = {}): AsyncGenerator<etcdserverpb.RangeResponse> {
-    const { prefix, session } = this.#slot;
+  async *observe({ signal }: CancelOptions = {}): AsyncGenerator<etcdserverpb.RangeResponse> {
+    let last: mvccpb.KeyValue | undefined;
     try {
       for (;;) {
-        const response = await session.client.unary(Range, oldestUnder(prefix), time);
-        const present = response.kvs[0];
-        const elected =
-          present === undefined
-            ? await this.#firstElected(response.header?.revision ?? 0, time)
-            : { key: present.key, revision: response.header?.revision ?? 0, response };
-        if (elected === undefined) return;
-        yield elected.response;
-        yield* this.#proclamations(elected, time);
-        if (time.signal?.aborted === true) return;
+        for await (const response of this.#followLeader(signal)) {
+          const kv = response.kvs[0]!;
+          if (last?.modRevision !== kv.modRevision || !last.key.equals(kv.key)) yield response;
+          last = kv;
+        }
       }
     } catch (error) {
-      if (error instanceof ClientError && time.signal?.aborted === true) return;
+      if (error instanceof ClientError && signal?.aborted === true) return;
       throw error;
     }
   }
 
-  /** The first key put under the prefix after `revision`. */
-  async #firstElected(revision: number, { signal }: CancelOptions): Promise<Elected | undefined> {
+  /** Yields the proclamations of the current leader, or else of the next one, until its key is deleted. */
+  async *#followLeader(signal: AbortSignal | undefined): AsyncGenerator<etcdserverpb.RangeResponse> {
     const { prefix, session } = this.#slot;
-    const range = prefixRange(prefix);
-    const watch = session.client.watch({ ...range, startRevision: revision + 1, signal });
-    for await (const { events, header } of watch) {
-      const kv = events.find(({ type }) => type === EventType.PUT)?.kv;
-      if (kv !== undefined) return toElected(kv, header);
-    }
-    return undefined;
-  }
-
-  /** The leader's later proclamations, until its key is deleted. */
-  async *#proclamations(
-    { key, revision }: Elected,
-    { signal }: CancelOptions,
-  ): AsyncGenerator<etcdserverpb.RangeResponse> {
-    const { client } = this.#slot.session;
-    const watch = client.watch({ key, startRevision: revision + 1, signal });
-    for await (const { events, header } of watch) {
+    const response = await session.client.unary(Range, oldestUnder(prefix), { signal, outlastsOutages: true });
+    let key = response.kvs[0]?.key;
+    if (key !== undefined) yield response;
+    const range = key === undefined ? prefixRange(prefix) : { key };
+    const startRevision = (response.header?.revision ?? 0) + 1;
+    for await (const { events, header } of watchUntilGap(session.client, { ...range, startRevision, signal })) {
       for (const { type, kv } of events) {
+        key ??= kv!.key;
+        if (!kv!.key.equals(key)) continue;
         if (type === EventType.DELETE) return;
-        if (kv !== undefined) yield toElected(kv, header).response;
+        yield RangeResponse.create({ header, kvs: [kv!] });
       }
     }
   }
-}
-
-interface Elected {
-  readonly key: Buffer;
-  /** `response` includes everything up to this revision. */
-  readonly revision: number;
-  readonly response: etcdserverpb.RangeResponse;
-}
-
-function toElected(kv: mvccpb.KeyValue, header: etcdserverpb.ResponseHeader | undefined): Elected {
-  return { key: kv.key, revision: kv.modRevision, response: RangeResponse.create({ header, kvs: [kv] }) };
 }

@@ -5,22 +5,13 @@ import type { CallOptions } from "../../light/index.ts";
 import { streamLimits } from "../limits.ts";
 import { type CancelOptions, claim, createQueueSlot, type QueueSlot } from "./ownership.ts";
 import type { Session } from "./session.ts";
-import { waitDeletes } from "./wait-deletes.ts";
+import { SessionExpired, waitForTurn } from "./wait-for-turn.ts";
 
-const { DeleteRange, Range } = services["etcdserverpb.KV"];
-const { DeleteRangeRequest, RangeRequest } = etcdserverpb;
+const { DeleteRange } = services["etcdserverpb.KV"];
+const { DeleteRangeRequest } = etcdserverpb;
 
 /** The value of a lock's keys. */
 const nothing = Buffer.alloc(0);
-
-/** The lease of a session waiting for a lock has expired, and with it its place in the queue. */
-export class SessionExpired extends Error {
-  override readonly name = "SessionExpired";
-
-  constructor() {
-    super("mutex: session is expired");
-  }
-}
 
 export class Mutex {
   readonly #slot: QueueSlot;
@@ -58,13 +49,8 @@ export class Mutex {
       this.#header = header;
       return;
     }
-    const { session, prefix, key } = this.#slot;
     try {
-      const { signal } = time;
-      await waitDeletes(session.client, { prefix, createdUpTo: revision - 1, signal });
-      const own = await session.client.unary(Range, RangeRequest.create({ key }), time);
-      if (own.kvs.length === 0) throw new SessionExpired();
-      this.#header = own.header;
+      this.#header = await waitForTurn({ ...this.#slot, revision }, time);
     } catch (error) {
       if (!(error instanceof SessionExpired)) await this.#leaveQueue();
       throw error;
@@ -75,21 +61,17 @@ export class Mutex {
   async tryLock(time: CancelOptions = {}): Promise<boolean> {
     const { header, isFirst } = await this.#claim(time);
     if (isFirst) this.#header = header;
-    else await this.unlock();
+    else await this.unlock(time);
     return isFirst;
-  }
-
-  /** @throws {ClientError} */
-  async unlock(): Promise<void> {
-    await this.#delete({});
   }
 
   /** If no server can be reached, the key is deleted when the lease expires. */
   async #leaveQueue(): Promise<void> {
-    await this.#delete({ timeoutMs: streamLimits.leaveQueueMs }).catch(() => {});
+    await this.unlock({ timeoutMs: streamLimits.leaveQueueMs }).catch(() => {});
   }
 
-  async #delete(time: CallOptions): Promise<void> {
+  /** @throws {ClientError} */
+  async unlock(time: CallOptions = {}): Promise<void> {
     const { session, key } = this.#slot;
     await session.client.unary(DeleteRange, DeleteRangeRequest.create({ key }), time);
   }

@@ -16,9 +16,7 @@ const {
   TxnRequest,
 } = etcdserverpb;
 
-export interface CancelOptions {
-  readonly signal?: AbortSignal | undefined;
-}
+export type CancelOptions = Pick<CallOptions, "signal" | "failsOnStall">;
 
 /** The part of a session that a `QueueSlot` needs. */
 export type Holder = Pick<Session, "client" | "leaseId">;
@@ -71,7 +69,7 @@ interface Claim {
 export async function claim(
   { session, prefix, key }: QueueSlot,
   value: Buffer,
-  { signal }: CancelOptions,
+  options: CancelOptions,
 ): Promise<Claim> {
   const requestPut = PutRequest.create({ key, value, lease: session.leaseId });
   const oldest = RequestOp.create({ requestRange: oldestUnder(prefix) });
@@ -80,7 +78,7 @@ export async function claim(
     success: [RequestOp.create({ requestPut }), oldest],
     failure: [RequestOp.create({ requestRange: RangeRequest.create({ key }) }), oldest],
   });
-  const { header, succeeded, responses } = await session.client.unary(Txn, request, { signal });
+  const { header, succeeded, responses } = await session.client.unary(Txn, request, options);
   const own = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
   return {
     header,

@@ -20,7 +20,7 @@ interface SessionOptions {
    * first.
    */
   readonly signal?: AbortSignal | undefined;
-  /** The timeout for opening the session. @default none */
+  /** The timeout for opening the session. @default none: it waits through any outage */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -46,7 +46,11 @@ export interface Session {
 export async function openSession(client: Client, options: SessionOptions = {}): Promise<Session> {
   const { signal, timeoutMs, ttlSeconds: wantedSeconds = 0 } = options;
   const wanted = { leaseId: options.leaseId, ttlSeconds: wantedSeconds > 0 ? wantedSeconds : defaultTtlSeconds };
-  const { endsMs, leaseId, ttlSeconds } = await obtainLease(client, wanted, { signal, timeoutMs });
+  const { endsMs, leaseId, ttlSeconds } = await obtainLease(client, wanted, {
+    signal,
+    timeoutMs,
+    outlastsOutages: !Number.isFinite(timeoutMs),
+  });
   const lost = new AbortController();
   const stopped = new AbortController();
   const kept = runKeepAlive(client, leaseId, { endsMs, signal: stopped.signal }).finally(() => lost.abort());

@@ -3,11 +3,9 @@
 // passes without a response is considered lost.
 import type { Timer } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import { type ClientDeps, ClientError, Status } from "../../light/index.ts";
+import { type ClientDeps, type ClientError, StreamLoop } from "../../policy/index.ts";
 import type { ClientStream } from "../client-stream.ts";
 import { streamLimits } from "../limits.ts";
-import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
-import { isStaleToken } from "../watch/watch-failure.ts";
 import { type Renewal, RenewalReader } from "./renewal.ts";
 
 const { LeaseKeepAliveRequest } = etcdserverpb;
@@ -20,16 +18,9 @@ interface LeaseServers {
   /** Waits until a server is reached. @throws {ClientError} */
   openStream(signal: AbortSignal): Promise<RenewalStream>;
   /** Ends the stream, whose connection seems to be lost: the next one is opened over another. */
-  abandonStream(stream: RenewalStream, reason: ClientError): void;
-  /** Discards a stale token, so that the next stream gets a new one. */
-  renewToken(): Promise<void>;
+  abandonStream(stream: RenewalStream): void;
+  isCuredByLogin(error: ClientError): boolean;
 }
-
-/**
- * The maximum number of logins without a successful renewal. Several are allowed, because a new JWT becomes invalid at
- * once while users are being changed.
- */
-const loginsMax = 5;
 
 export class LeaseRenewer {
   readonly #servers: LeaseServers;
@@ -38,7 +29,7 @@ export class LeaseRenewer {
   readonly #loop: StreamLoop<RenewalStream>;
   #stream: RenewalStream | undefined;
   #timer: Timer | undefined;
-  #logins = 0;
+  #timerDueMs = Number.POSITIVE_INFINITY;
 
   constructor(servers: LeaseServers) {
     this.#servers = servers;
@@ -46,15 +37,7 @@ export class LeaseRenewer {
       deps: servers.deps,
       openStream: (signal) => servers.openStream(signal),
       serve: (stream) => this.#serve(stream),
-      pauseMsAfter: async (error) => {
-        if (error !== undefined && isStaleToken(error.message) && this.#logins < loginsMax) {
-          await servers.renewToken();
-          return this.#logins++ === 0 ? 0 : streamLimits.keepAliveReopenMs;
-        }
-        this.#logins = 0;
-        if (error !== undefined && isLost(error)) throw error;
-        return error?.message === noResponseMessage ? 0 : streamLimits.keepAliveReopenMs;
-      },
+      isCuredByLogin: (error) => servers.isCuredByLogin(error),
       onFailure: (error) => this.close(error),
     });
   }
@@ -108,7 +91,7 @@ export class LeaseRenewer {
   }
 
   #onResponse(response: Response): void {
-    this.#logins = 0;
+    this.#loop.accepted();
     const renewal = this.#renewals.get(response.id);
     if (renewal === undefined) return;
     const ttlMs = Number(response.ttl) * 1_000;
@@ -122,7 +105,8 @@ export class LeaseRenewer {
     renewal.dueMs = renewedMs + ttlMs / 3;
     renewal.deadlineMs = renewedMs + ttlMs;
     for (const reader of renewal.readers) reader.push(response);
-    this.#schedule();
+    // Scheduling visits every lease, and a timer that fires too early does no harm.
+    if (renewal.dueMs < this.#timerDueMs) this.#schedule();
   }
 
   /** Sends due renewals, drops expired leases, and abandons a stream that does not respond. */
@@ -133,8 +117,7 @@ export class LeaseRenewer {
       else if (responseDeadlineMs(renewal) <= nowMs && this.#stream !== undefined) {
         const stream = this.#stream;
         this.#stream = undefined;
-        const reason = new ClientError({ code: Status.unavailable, message: noResponseMessage });
-        this.#servers.abandonStream(stream, reason);
+        this.#servers.abandonStream(stream);
       } else if (renewal.dueMs <= nowMs && this.#stream !== undefined) {
         // The response sets the time of the next renewal; until then it is not sent again on this stream.
         renewal.dueMs = Number.POSITIVE_INFINITY;
@@ -153,6 +136,7 @@ export class LeaseRenewer {
       nextMs = Math.min(nextMs, renewal.deadlineMs);
       if (this.#stream !== undefined) nextMs = Math.min(nextMs, renewal.dueMs, responseDeadlineMs(renewal));
     }
+    this.#timerDueMs = nextMs;
     if (nextMs === Number.POSITIVE_INFINITY) return;
     const { deps } = this.#servers;
     const delayMs = Math.max(0, nextMs - deps.monotonicMs());
@@ -171,15 +155,8 @@ export class LeaseRenewer {
   }
 }
 
-const noResponseMessage = "no response to lease renewals";
-
 /** When the stream counts as lost if the response has not come. */
 function responseDeadlineMs({ sentMs, ttlMs }: Renewal): number {
   if (sentMs === undefined) return Number.POSITIVE_INFINITY;
   return sentMs + Math.max(ttlMs / 3, streamLimits.keepAliveResponseMsMin);
-}
-
-/** Whether renewing should stop. A missing leader is worth waiting for, because leases do not expire without one. */
-function isLost(error: ClientError): boolean {
-  return !isLeaderless(error) && isHalting(error);
 }

@@ -22,7 +22,8 @@ export function toWatchError(response: etcdserverpb.WatchResponse): WatchCancele
   return new WatchCanceled(response, { code: Status.failedPrecondition, message: cancelReason });
 }
 
-/** Whether the server would accept the watch with a new token. */
-export function isStaleToken(reason: string): boolean {
-  return reason.includes(etcdErrors.InvalidAuthToken.message) || reason.includes(etcdErrors.AuthOldRevision.message);
+/** Ends a watch whose history is gone. Readers handle it like a compaction up to the cluster's current revision. */
+export function restoredError(revision: number): ClientError {
+  const message = `the cluster was restored or replaced, and is now at revision ${revision}`;
+  return new ClientError({ code: etcdErrors.Compacted.code, message, compactRevision: revision });
 }

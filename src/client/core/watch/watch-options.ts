@@ -18,7 +18,7 @@ export interface WatchOptions {
   readonly noDelete?: boolean;
   /** The first response confirms that the watch was created. */
   readonly createdNotify?: boolean;
-  /** Ends if its server has had no leader for a while. */
+  /** Ends if its server has had no leader for a while, and no other endpoint has one. */
   readonly requiresLeader?: boolean;
   /** Fails over to another server if its own has had no leader for a while. */
   readonly leavesLeaderless?: boolean;

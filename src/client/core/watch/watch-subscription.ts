@@ -17,6 +17,10 @@ export class WatchSubscription implements ResumableWatch {
    * until the server has confirmed the watch.
    */
   nextRevision: number;
+  /** The cluster that has served this watch, or 0n. Some proxies do not report it. */
+  clusterId = 0n;
+  /** A revision that this cluster is known to have reached. It differs from the position if that is in the future. */
+  reachedRevision = 0;
   readonly #onDrained: () => void;
   readonly #queue: WatchResponse[] = [];
   #queueBytes = 0;
@@ -69,22 +73,30 @@ export class WatchSubscription implements ResumableWatch {
 
   /** Handles the server's confirmation. A watch without a start revision begins after the revision in its header. */
   created(response: WatchResponse): void {
-    if (this.nextRevision === 0) this.nextRevision = (response.header?.revision ?? 0) + 1;
+    const { clusterId = 0n, revision = 0 } = response.header ?? {};
+    if (this.nextRevision === 0) this.nextRevision = revision + 1;
+    // Upstream's proxy makes up headers without a cluster ID, whose revision may be in the future.
+    if (clusterId !== 0n) {
+      this.clusterId = clusterId;
+      this.advance(Math.min(revision, this.nextRevision - 1));
+    }
     if (!this.#wasCreated && this.options.createdNotify === true) this.#push(response);
     this.#wasCreated = true;
   }
 
   /** A complete response for this watch: events, or the server's progress. */
   deliver(response: WatchResponse): void {
-    const last = response.events.at(-1)?.kv?.modRevision ?? response.header?.revision ?? 0;
-    this.nextRevision = Math.max(this.nextRevision, last + 1);
+    this.advance(response.events.at(-1)?.kv?.modRevision ?? response.header?.revision ?? 0);
     this.#push(response);
   }
 
-  /**
-   * Delivers the response to a progress request. It does not advance `nextRevision`, because servers before 3.4.25
-   * could send this response ahead of events that it claims to cover.
-   */
+  /** All events up to this revision have arrived. */
+  advance(revision: number): void {
+    this.nextRevision = Math.max(this.nextRevision, revision + 1);
+    this.reachedRevision = Math.max(this.reachedRevision, revision);
+  }
+
+  /** Delivers the response to a progress request. `ProgressTracker` decides whether it also advances the watch. */
   deliverProgress(response: WatchResponse): void {
     this.#push(response);
   }

@@ -3,14 +3,16 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { ClientError, type ClientOptions, Status } from "../../light/index.ts";
+import { policyLimits } from "../../policy/index.ts";
 import { Client } from "../client.ts";
 import { streamLimits } from "../limits.ts";
 import { FakeServer, unaryHandler } from "../testing/fake-server.ts";
 import { FakeWatches, putEvent } from "../testing/fake-watch.ts";
+import { ManualDeps } from "../testing/manual-deps.ts";
 import type { WatchOptions } from "./watch-options.ts";
 
 const { Authenticate } = services["etcdserverpb.Auth"];
-const { AuthenticateResponse } = etcdserverpb;
+const { AuthenticateResponse, RangeResponse, ResponseHeader, StatusResponse } = etcdserverpb;
 
 type Responses = AsyncGenerator<etcdserverpb.WatchResponse>;
 
@@ -20,10 +22,18 @@ interface Setup {
   readonly server: FakeServer;
 }
 
-async function setUp(t: TestContext, options: Partial<ClientOptions> = {}): Promise<Setup> {
+async function setUp(
+  t: TestContext,
+  options: Partial<ClientOptions> = {},
+  { version = "", revision = 0 } = {},
+): Promise<Setup> {
   const watches = new FakeWatches();
   const server = await FakeServer.start(t, [
     watches.method,
+    unaryHandler(services["etcdserverpb.Maintenance"].Status, () => StatusResponse.create({ version })),
+    unaryHandler(services["etcdserverpb.KV"].Range, () =>
+      RangeResponse.create({ header: ResponseHeader.create({ revision }) }),
+    ),
     unaryHandler(Authenticate, () => AuthenticateResponse.create({ token: "t" })),
   ]);
   const client = new Client({ endpoints: [server.endpoint], ...options });
@@ -205,7 +215,7 @@ test("a non-retryable error ends all watches", async (t) => {
   }
 });
 
-test("a stale token is renewed once, and the watches resume", async (t) => {
+test("a stale token is renewed and the watches resume, but not forever", async (t) => {
   const credentials = { user: "u", password: "p" };
   const { client, watches, server } = await setUp(t, { credentials });
   const cancelReason = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
@@ -219,9 +229,11 @@ test("a stale token is renewed once, and the watches resume", async (t) => {
   assert.deepEqual(await revisionsOf(responses), [6]);
   assert.equal(server.callsOf(Authenticate.path).length, 2);
   second.respond({ watchId: 0n, canceled: true, cancelReason });
-  const third = await watches.next();
-  await third.creation();
-  third.respond({ watchId: -1n, created: true, canceled: true, cancelReason });
+  for (let login = 0; login < policyLimits.loginsMax; login++) {
+    const next = await watches.next();
+    await next.creation();
+    next.respond({ watchId: -1n, created: true, canceled: true, cancelReason });
+  }
   assert.equal((await failureOf(responses)).message, cancelReason);
 });
 
@@ -316,4 +328,63 @@ test("closing the client ends its watches", async (t) => {
   await (await watches.next()).create(0, 10);
   client.close();
   assert.match((await read).message, /closing/);
+});
+
+for (const [what, resumed, isRestore] of [
+  ["another cluster", { clusterId: 2n, atMember: 90, atCluster: 90 }, true],
+  ["a cluster that is back at an earlier revision", { clusterId: 1n, atMember: 20, atCluster: 21 }, true],
+  ["a member that lags", { clusterId: 1n, atMember: 20, atCluster: 50 }, false],
+  ["a proxy that reports no cluster", { clusterId: 0n, atMember: 50, atCluster: 50 }, false],
+] as const) {
+  test(`a watch that resumes at ${what} ${isRestore ? "reports a gap" : "continues"}`, async (t) => {
+    const { client, watches } = await setUp(t, {}, { revision: resumed.atCluster });
+    const responses = client.watch(key);
+    const accept = async (clusterId: bigint, revision: number) => {
+      const stream = await watches.next();
+      await stream.creation();
+      stream.respond({ created: true, header: ResponseHeader.create({ clusterId, revision }) });
+      return stream;
+    };
+    (await accept(1n, 50)).fail(Status.unavailable, "gone");
+    (await accept(resumed.clusterId, resumed.atMember)).events(0, [51]);
+    if (isRestore) assert.equal((await failureOf(responses)).compactRevision, resumed.atCluster);
+    else assert.deepEqual(await revisionsOf(responses), [51]);
+  });
+}
+
+test("a quiet watch resumes at the server's progress, which does not cover a watch created meanwhile", async (t) => {
+  const deps = new ManualDeps();
+  const { client, watches } = await setUp(t, { deps }, { version: "3.5.13" });
+  const quiet = client.watch({ ...key, createdNotify: true });
+  const first = await watches.next();
+  await first.create(0, 10);
+  await quiet.next();
+  await deps.advance(streamLimits.progressMs);
+  assert.ok((await first.request()).progressRequest);
+  client.watch({ ...key, startRevision: 3 });
+  await first.create(1, 40);
+  first.respond({ watchId: -1n, revision: 40 });
+  first.fail(Status.unavailable, "gone");
+  const second = await watches.next();
+  assert.equal((await second.create(0, 40)).startRevision, 41n);
+  assert.equal((await second.create(1, 40)).startRevision, 3n);
+  second.events(0, [41]);
+  assert.deepEqual(await revisionsOf(quiet), [41]);
+});
+
+test("the progress of a server that may report it too early moves no watch", async (t) => {
+  const deps = new ManualDeps();
+  const { client, watches } = await setUp(t, { deps }, { version: "3.5.12" });
+  const quiet = client.watch({ ...key, createdNotify: true });
+  const first = await watches.next();
+  await first.create(0, 10);
+  await quiet.next();
+  await deps.advance(streamLimits.progressMs);
+  // This response follows the one with the version.
+  await client.unary(services["etcdserverpb.KV"].Range, etcdserverpb.RangeRequest.create());
+  client.requestProgress();
+  await first.request();
+  first.respond({ watchId: -1n, revision: 40 });
+  first.fail(Status.unavailable, "gone");
+  assert.equal((await (await watches.next()).creation()).startRevision, 11n);
 });

@@ -2,26 +2,33 @@
 // revision after the last one delivered, so that no event is lost or duplicated. A watch with a slow reader leaves the
 // stream and returns in the same way, so that it does not delay the others.
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import type { ClientDeps, ClientError } from "../../light/index.ts";
-import { streamLimits } from "../limits.ts";
-import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
-import { isStaleToken, toWatchError } from "./watch-failure.ts";
+import { CallLimit, type ClientDeps, type ClientError, closedError, StreamLoop } from "../../policy/index.ts";
+import { ProgressTracker } from "./progress-tracker.ts";
+import { restoredError, toWatchError } from "./watch-failure.ts";
 import type { WatchOptions } from "./watch-options.ts";
 import { type WatchCall, WatchStream } from "./watch-stream.ts";
 import { WatchSubscription } from "./watch-subscription.ts";
 
 type WatchResponse = etcdserverpb.WatchResponse;
-type OpenStream = WatchStream<WatchSubscription>;
+
+class OpenStream extends WatchStream<WatchSubscription> {
+  readonly progress: ProgressTracker = new ProgressTracker(this);
+  /** The cluster's revision, by a linearizable read since the stream was opened; 0 if there was none. */
+  clusterRevision = 0;
+}
 
 /** How a watcher reaches a server. */
 interface WatchServers {
   readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} if `signal` aborts, or none may be used */
   openStream(signal: AbortSignal): Promise<WatchCall>;
-  /** Fails over from a server without a leader, instead of ending the watches. */
-  readonly leavesLeaderless: boolean;
-  /** Discards a stale token, so that the next stream gets a new one. */
-  renewToken(): Promise<void>;
+  /** See `StreamLoop`. */
+  readonly leaderlessMax: number | undefined;
+  isCuredByLogin(error: ClientError): boolean;
+  /** The version of the stream's server. @throws {ClientError} */
+  fetchVersion(call: WatchCall, limit: CallLimit): Promise<string>;
+  /** The cluster's revision, by a linearizable read of this key. @throws {ClientError} */
+  fetchRevision(key: Buffer, signal: AbortSignal): Promise<number>;
 }
 
 export class Watcher {
@@ -31,16 +38,15 @@ export class Watcher {
   readonly #loop: StreamLoop<WatchCall>;
   #open: OpenStream | undefined;
   #isProgressDue = false;
-  #pauseMs: number = streamLimits.reopenPauseMs;
-  #isTokenNew = false;
 
   constructor(servers: WatchServers) {
     this.#servers = servers;
     this.#loop = new StreamLoop({
       deps: servers.deps,
       openStream: (signal) => servers.openStream(signal),
-      serve: (stream) => this.#serve(stream),
-      pauseMsAfter: (error) => this.#pauseMsAfter(error),
+      serve: (stream, signal) => this.#serve(stream, signal),
+      leaderlessMax: servers.leaderlessMax,
+      isCuredByLogin: (error) => servers.isCuredByLogin(error),
       onFailure: (error) => this.close(error),
     });
   }
@@ -53,10 +59,10 @@ export class Watcher {
     return subscription;
   }
 
-  /** Cancels a watch whose reader has stopped. */
-  remove(subscription: WatchSubscription): void {
+  /** Cancels a watch. Its reader gets the error after the queued responses. */
+  remove(subscription: WatchSubscription, error?: ClientError): void {
     this.#open?.remove(subscription);
-    subscription.end(undefined);
+    subscription.end(error);
     this.#drop(subscription);
   }
 
@@ -66,11 +72,6 @@ export class Watcher {
     this.#sendProgressRequest();
   }
 
-  /** Cancels the current stream, so that all watches resume on a new one. */
-  reopen(reason: ClientError): void {
-    this.#open?.cancel(reason);
-  }
-
   close(error: Error): void {
     for (const subscription of [...this.#subscriptions]) {
       subscription.end(error);
@@ -78,81 +79,62 @@ export class Watcher {
     }
   }
 
-  /** @throws {ClientError} if the error is not retryable */
-  async #pauseMsAfter(error: ClientError | undefined): Promise<number> {
-    const { reopenPauseFactor, reopenPauseMs, reopenPauseMsMax } = streamLimits;
-    if (error === undefined) {
-      this.#pauseMs = reopenPauseMs;
-      return reopenPauseMs;
-    }
-    if (isStaleToken(error.message) && this.#mayRenewToken()) await this.#servers.renewToken();
-    else if (isHalting(error) && !(this.#servers.leavesLeaderless && isLeaderless(error))) {
-      throw error;
-    }
-    this.#pauseMs = Math.min(this.#pauseMs * reopenPauseFactor, reopenPauseMsMax);
-    return this.#pauseMs;
-  }
-
-  /**
-   * Allows one token renewal until a watch is accepted again. Otherwise a server that rejects every new token would be
-   * retried forever.
-   */
-  #mayRenewToken(): boolean {
-    if (this.#isTokenNew) return false;
-    this.#isTokenNew = true;
-    return true;
-  }
-
   /** Resolves when the stream ends. @throws {ClientError} if it broke */
-  async #serve(call: WatchCall): Promise<void> {
-    const open: OpenStream = new WatchStream(call);
+  async #serve(call: WatchCall, signal: AbortSignal): Promise<void> {
+    const open = new OpenStream(call);
+    const limit = new CallLimit(this.#servers.deps, { signal });
     this.#open = open;
+    // Watches are correct without it. They only meet a compaction sooner.
+    open.progress.run(limit, () => this.#servers.fetchVersion(call, limit)).catch(() => {});
     try {
       for (const subscription of this.#subscriptions) open.create(subscription);
-      for await (const response of call.responses()) await this.#onResponse(open, response);
+      for await (const response of call.responses()) {
+        if (response.created) await this.#onCreated(open, response, signal);
+        else if (response.canceled) this.#onRejected(open, open.onCanceled(response), response);
+        else if (response.watchId === -1n) this.#onProgress(open, response);
+        else this.#onEvents(open, response);
+      }
     } finally {
+      limit.end(closedError());
       open.close();
       if (this.#open === open) this.#open = undefined;
     }
   }
 
-  async #onResponse(open: OpenStream, response: WatchResponse): Promise<void> {
-    if (response.created) await this.#onCreated(open, response);
-    else if (response.canceled) await this.#onCanceled(open, response);
-    else if (response.watchId === -1n) this.#onProgress(open, response);
-    else this.#onEvents(open, response);
-  }
-
-  async #onCreated(open: OpenStream, response: WatchResponse): Promise<void> {
+  async #onCreated(open: OpenStream, response: WatchResponse, signal: AbortSignal): Promise<void> {
     const creation = open.onCreated(response);
-    if (creation?.outcome === "rejected") await this.#onRejected(open, { subscription: creation.watch, response });
+    if (creation?.outcome === "rejected") this.#onRejected(open, creation.watch, response);
     if (creation?.outcome !== "accepted") return;
-    creation.watch.created(response);
-    this.#isTokenNew = false;
+    const { watch } = creation;
+    this.#loop.accepted();
+    open.progress.confirmed(watch);
+    const { clusterId = 0n, revision = 0 } = response.header ?? {};
+    const isOtherCluster = clusterId !== 0n && watch.clusterId !== 0n && clusterId !== watch.clusterId;
+    // A lower revision means a restore, or only a member that lags. Further responses wait for the difference.
+    if (isOtherCluster || Math.max(revision, open.clusterRevision) < watch.reachedRevision) {
+      open.clusterRevision = await this.#servers.fetchRevision(watch.options.key, signal);
+      if (isOtherCluster || open.clusterRevision < watch.reachedRevision) {
+        this.remove(watch, restoredError(open.clusterRevision));
+        return;
+      }
+    }
+    watch.created(response);
     if (this.#isProgressDue) this.#sendProgressRequest();
   }
 
-  async #onCanceled(open: OpenStream, response: WatchResponse): Promise<void> {
-    const subscription = open.onCanceled(response);
-    if (subscription !== undefined) await this.#onRejected(open, { subscription, response });
-  }
-
-  async #onRejected(
-    open: OpenStream,
-    { subscription, response }: { subscription: WatchSubscription; response: WatchResponse },
-  ): Promise<void> {
-    if (subscription.state.kind === "ended") return;
-    if (isStaleToken(response.cancelReason) && this.#mayRenewToken()) {
-      // A stream keeps the token that it was opened with, so all watches have to resume on a new stream.
-      await this.#servers.renewToken();
-      open.cancel();
-      return;
+  /** @throws {ClientError} for a stale token. A stream keeps its token, so all watches have to resume on a new one. */
+  #onRejected(open: OpenStream, subscription: WatchSubscription | undefined, response: WatchResponse): void {
+    if (subscription === undefined || subscription.state.kind === "ended") return;
+    const error = toWatchError(response);
+    if (this.#servers.isCuredByLogin(error)) {
+      open.cancel(error);
+      throw error;
     }
-    subscription.end(toWatchError(response));
-    this.#drop(subscription);
+    this.remove(subscription, error);
   }
 
   #onProgress(open: OpenStream, response: WatchResponse): void {
+    if (!open.progress.onResponse(response.header?.revision ?? 0)) return;
     for (const subscription of open.active.values()) {
       subscription.deliverProgress(response);
       this.#pauseIfFull(subscription);
@@ -194,6 +176,6 @@ export class Watcher {
     const open = this.#open;
     if (open === undefined || open.active.size === 0) return;
     this.#isProgressDue = false;
-    open.requestProgress();
+    open.progress.requestForReaders();
   }
 }

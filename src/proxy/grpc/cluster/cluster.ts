@@ -169,7 +169,7 @@ export class Cluster {
     connections.calls += 1;
     try {
       const response = await light.call(path, this.callOptions(options), async (connection, metadata, limit) => {
-        const avoid = () => sink?.hasBegun || light.avoid(connection);
+        const avoid = () => sink?.hasBegun || light.leave(connection.endpoint);
         const slowTimer = slowMethods.has(path) ? undefined : this.#deps.clock.after(proxyLimits.slowMemberMs, avoid);
         try {
           return await connection.send({ path, message, metadata, sink }, limit);
@@ -271,7 +271,8 @@ export class Cluster {
   }
 
   #connect(endpoints: readonly string[]): Connections {
-    const options = { ...this.#options, endpoints };
+    // The proxy follows its members' health itself, for all its connections together.
+    const options = { ...this.#options, endpoints, probesMembers: false };
     const light = () =>
       new LightClient({
         streamWindowBytes: http2Limits.streamWindowBytes,

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { isStaleToken } from "../../../client/core/index.ts";
 import type { CallOptions, ClientOptions } from "../../../client/light/index.ts";
+import { isStaleToken } from "../../../client/policy/index.ts";
 import { etcdErrors } from "../../../platform/base/index.ts";
 import { decodePasswordFile } from "../../../platform/config/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";

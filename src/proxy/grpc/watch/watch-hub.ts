@@ -2,9 +2,10 @@
 // the client requested it. Watches on the same range are merged once one has caught up with the other. When the stream
 // breaks, watches resume on another member at the revision after the last one delivered.
 
-import { isHalting, isStaleToken, StreamLoop, type WatchCall, WatchStream } from "../../../client/core/index.ts";
-import type { ClientDeps, ClientError } from "../../../client/light/index.ts";
-import { assert, type Clock, etcdErrors, type Timer } from "../../../platform/base/index.ts";
+import { type WatchCall, WatchStream } from "../../../client/core/index.ts";
+import type { ClientDeps } from "../../../client/light/index.ts";
+import { isStaleToken, StreamLoop } from "../../../client/policy/index.ts";
+import { assert, type Clock, type Timer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { type etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
@@ -50,7 +51,6 @@ interface RangeWatches {
 }
 
 const tooLargeText = "etcdproxy: the events of one revision exceed the memory of this proxy";
-const pauseMs = { first: 1, factor: 1.25, max: 100 } as const;
 
 export class WatchHub {
   readonly #deps: HubDeps;
@@ -65,13 +65,10 @@ export class WatchHub {
   readonly #staleStreams = new WeakSet<OpenStream>();
   #hold: Hold | undefined;
   #open: OpenStream | undefined;
-  #pauseMs: number = pauseMs.first;
   /**
    * The token was renewed since the last accepted watch. Prevents endless retries if a member rejects every new token.
    */
   #isTokenNew = false;
-  /** Consecutive attempts that reached a member without a leader. */
-  #leaderless = 0;
   #joining: Timer | undefined;
 
   /** `onIdle` is called whenever the last watcher has left. */
@@ -83,7 +80,7 @@ export class WatchHub {
       deps: deps.deps,
       openStream: (signal) => this.#openStream(signal),
       serve: (stream) => this.#serve(stream),
-      pauseMsAfter: (error) => this.#pauseMsAfter(error),
+      leaderlessMax: deps.cluster.endpoints.length,
       onFailure: (error) => this.#fail(error),
     });
   }
@@ -157,21 +154,9 @@ export class WatchHub {
     }
   }
 
-  async #pauseMsAfter(error: ClientError | undefined): Promise<number> {
-    if (error?.message === etcdErrors.NoLeader.message) {
-      this.#leaderless += 1;
-      if (this.#leaderless > this.#deps.cluster.endpoints.length) throw error;
-    } else if (error !== undefined && isHalting(error) && error.message !== etcdErrors.RequestTooManyRequests.message) {
-      throw error;
-    }
-    this.#pauseMs = Math.min(this.#pauseMs * pauseMs.factor, pauseMs.max);
-    return this.#pauseMs;
-  }
-
   /** Handles an error that a new stream would not fix. */
   #fail(error: Error): void {
     this.#loop.stop();
-    this.#leaderless = 0;
     const status = this.#deps.cluster.statusOf(error);
     for (const watch of [...this.#watches]) this.#lose(watch, status);
   }
@@ -209,8 +194,7 @@ export class WatchHub {
     this.#isTokenNew = false;
     if (outcome === "abandoned") return;
     watch.accepted(response, this.#now());
-    this.#pauseMs = pauseMs.first;
-    this.#leaderless = 0;
+    this.#loop.accepted();
     for (const watcher of watch.watchers) {
       if (watcher.nextRevision === 0) watcher.nextRevision = watch.nextRevision;
       watcher.onCreated(response);

@@ -1,7 +1,7 @@
 // When a failed call is retried, as in clientv3 (etcd: client/v3/retry.go, retry_interceptor.go).
 import { etcdErrors } from "../../platform/base/index.ts";
 import type { ClientError } from "./client-error.ts";
-import { clientLimits } from "./limits.ts";
+import { policyLimits } from "./limits.ts";
 import { Status } from "./status.ts";
 
 /**
@@ -36,37 +36,58 @@ export function isRepeatable(path: string): boolean {
   return repeatable.has(path);
 }
 
+/**
+ * What happens to a call whose member has stalled while another one makes progress.
+ * - `move`: it is cancelled, and repeated at the other member.
+ * - `fail`: it ends after a grace period, with an unknown outcome.
+ * - `wait`: it continues until its own timeout.
+ */
+export type StallAction = "move" | "fail" | "wait";
+
+export function chooseStallAction(
+  path: string,
+  { failsOnStall = false }: { readonly failsOnStall?: boolean },
+): StallAction {
+  // Maintenance concerns one member, and may itself be what stalls it.
+  if (path.startsWith("/etcdserverpb.Maintenance/") || path === "/etcdserverpb.KV/Compact") return "wait";
+  if (isRepeatable(path)) return "move";
+  return failsOnStall ? "fail" : "wait";
+}
+
 export function shouldRetry(error: ClientError, call: { path: string; endpoints: number }): boolean {
   if (error.isUnsent) return true;
   if (error.isFromLearner && call.endpoints > 1) return true;
   return isRepeatable(call.path) && (error.code === Status.unavailable || error.isFromLearner);
 }
 
-const staleTokens: ReadonlySet<string> = new Set([
-  etcdErrors.InvalidAuthToken.message,
-  etcdErrors.AuthOldRevision.message,
-]);
-
-/** The server rejected the call before doing anything, and would accept a new token. */
-export function needsNewToken(error: ClientError, hasCredentials: boolean): boolean {
-  if (error.message === etcdErrors.UserEmpty.message) return hasCredentials;
-  return staleTokens.has(error.message);
+/** Whether the error comes from the state of the cluster or the network, so that a long-lived operation tries again. */
+export function isOutage(error: ClientError): boolean {
+  return (
+    error.isTransient || error.code === Status.internal || error.message === etcdErrors.RequestTooManyRequests.message
+  );
 }
 
-/** Adds jitter to a pause. `fraction` is a random number from 0 to 1. */
-function withJitter(pauseMs: number, fraction: number): number {
-  return pauseMs * (1 + clientLimits.jitterFraction * (2 * fraction - 1));
+export function isLeaderless(error: ClientError): boolean {
+  return error.message === etcdErrors.NoLeader.message;
+}
+
+/** Whether the server would accept a new token. The reason for cancelling a watch has the message inside other text. */
+export function isStaleToken(reason: string): boolean {
+  return reason.includes(etcdErrors.InvalidAuthToken.message) || reason.includes(etcdErrors.AuthOldRevision.message);
+}
+
+/**
+ * Returns the pause after this many failures in a row. `fraction` is random from 0 to 1, and takes up to half of it
+ * off, so that the clients of a restarted cluster spread out.
+ */
+export function backoffMs(failures: number, fraction: number): number {
+  if (failures === 0) return 0;
+  return Math.min(policyLimits.backoffMs * 2 ** (failures - 1), policyLimits.backoffMsMax) * (1 - fraction / 2);
 }
 
 /** Returns the pause before an attempt, counted from 0. The client pauses only after each quorum of endpoints. */
 export function attemptPauseMs(attempt: number, endpoints: number, fraction: number): number {
   const quorum = Math.floor(endpoints / 2) + 1;
   if (attempt === 0 || attempt % quorum !== 0) return 0;
-  return withJitter(clientLimits.attemptPauseMs, fraction);
-}
-
-/** Returns the backoff after a round, counted from 0, in which no endpoint accepted a connection. */
-export function dialPauseMs(round: number, fraction: number): number {
-  const { dialPauseMs: first, dialPauseFactor, dialPauseMsMax } = clientLimits;
-  return withJitter(Math.min(first * dialPauseFactor ** round, dialPauseMsMax), fraction);
+  return policyLimits.backoffMs * (0.9 + fraction / 5);
 }

@@ -1,7 +1,19 @@
-import type { Timer } from "../../platform/base/index.ts";
+import type { MonotonicMs, Timer } from "../../platform/base/index.ts";
 import { type ClientError, canceledError, deadlineError } from "./client-error.ts";
-import type { CallOptions } from "./client-options.ts";
-import type { ClientDeps } from "./deps.ts";
+
+/** The client's sources of time and randomness. */
+export interface ClientDeps {
+  monotonicMs(): MonotonicMs;
+  /** Calls `run` once after `delayMs`. Keeps the process alive, as a waiting call is unfinished work. */
+  after(delayMs: number, run: () => void): Timer;
+  /** Uniformly distributed over 0 <= n < 1. */
+  fraction(): number;
+}
+
+interface LimitOptions {
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
 
 /**
  * The deadline and cancellation of a call, like Go's context. Release it when the call has ended. A limit derived with
@@ -9,17 +21,16 @@ import type { ClientDeps } from "./deps.ts";
  */
 export class CallLimit {
   readonly deps: ClientDeps;
-  /** The deadline on the monotonic clock of `deps`, or Infinity if there is none. */
-  readonly deadlineMs: number;
+  #deadlineMs: number;
   readonly #waiting = new Set<(error: ClientError) => void>();
   #error: ClientError | undefined;
   #timer: Timer | undefined;
   #detach: () => void = () => {};
 
-  constructor(deps: ClientDeps, options: Pick<CallOptions, "timeoutMs" | "signal">) {
+  constructor(deps: ClientDeps, options: LimitOptions) {
     const { timeoutMs = Number.POSITIVE_INFINITY, signal } = options;
     this.deps = deps;
-    this.deadlineMs = deps.monotonicMs() + timeoutMs;
+    this.#deadlineMs = deps.monotonicMs() + timeoutMs;
     if (Number.isFinite(timeoutMs)) {
       this.#timer = deps.after(Math.max(0, timeoutMs), () => this.end(deadlineError()));
     }
@@ -29,9 +40,15 @@ export class CallLimit {
     if (signal?.aborted === true) abort();
   }
 
-  /** A shorter limit for a part of the call. */
-  within(timeoutMs: number): CallLimit {
+  /** The deadline on the monotonic clock of `deps`, or Infinity if there is none. */
+  get deadlineMs(): number {
+    return this.#deadlineMs;
+  }
+
+  /** A limit for a part of the call, which can end earlier. */
+  within(timeoutMs?: number): CallLimit {
     const part = new CallLimit(this.deps, { timeoutMs });
+    part.#deadlineMs = Math.min(part.#deadlineMs, this.#deadlineMs);
     part.#detach = this.onEnd((error) => part.end(error));
     return part;
   }

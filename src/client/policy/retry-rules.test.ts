@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { services } from "../../wire/protobuf/index.ts";
 import { ClientError } from "./client-error.ts";
-import { attemptPauseMs, dialPauseMs, shouldRetry } from "./retry-rules.ts";
+import { attemptPauseMs, backoffMs, shouldRetry } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 
 /** Methods that clientv3 does not retry: client/v3/retry.go calls them without a policy. */
@@ -41,8 +41,10 @@ test("a pause comes after each quorum of attempts, with jitter", () => {
   assert.deepEqual(extremes, [225, 275]);
 });
 
-test("pauses between rounds of dialling grow up to a second", () => {
-  assert.equal(dialPauseMs(0, 0.5), 25);
-  assert.equal(dialPauseMs(1, 0.5), 40);
-  assert.equal(dialPauseMs(50, 0.5), 1_000);
+test("the backoff doubles up to a second, and jitter takes off up to half", () => {
+  assert.deepEqual(
+    [0, 1, 2, 3, 5_000].map((failures) => backoffMs(failures, 0)),
+    [0, 25, 50, 100, 1_000],
+  );
+  assert.equal(backoffMs(50, 1), 500);
 });

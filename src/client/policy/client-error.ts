@@ -58,6 +58,12 @@ export function closedError(): ClientError {
   return new ClientError({ code: Status.cancelled, message });
 }
 
+/** The connection ended before the request was sent. */
+export function notConnectedError(endpoint: string): ClientError {
+  const message = "there is no connection available";
+  return new ClientError({ code: Status.unavailable, message, endpoint, isUnsent: true });
+}
+
 /** Formats an error as upstream tools do. etcd and context errors are bare messages, and others include the code. */
 export function formatUpstreamError(error: ClientError): string {
   const isPlain = error.message.startsWith("etcdserver: ") || contextTexts.has(error.message);

@@ -1,0 +1,69 @@
+// A quiet watch would resume at the revision of its last event, which is compacted sooner or later. It would then fail
+// after a failover although it has missed nothing. Regular progress requests move its position forward.
+import type { CallLimit } from "../../policy/index.ts";
+import { streamLimits } from "../limits.ts";
+import type { WatchStream } from "./watch-stream.ts";
+import type { WatchSubscription } from "./watch-subscription.ts";
+
+/** Upstream before 3.5.13 can report progress ahead of the events that it claims to cover. */
+function hasOrderedProgress(version: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  return major > 3 || (major === 3 && (minor > 5 || (minor === 5 && patch >= 13)));
+}
+
+/** The progress requests of one stream. */
+export class ProgressTracker {
+  readonly #stream: WatchStream<WatchSubscription>;
+  /**
+   * The number of requests before each watch was confirmed. Their responses may arrive later, and do not cover it.
+   * Servers skip some requests, so the nth response belongs to the nth request or a later one.
+   */
+  readonly #requestsBefore = new WeakMap<WatchSubscription, number>();
+  #requests = 0;
+  #responses = 0;
+  /** The number of responses that readers have requested and not received. */
+  #wanted = 0;
+  #isOrdered = false;
+
+  constructor(stream: WatchStream<WatchSubscription>) {
+    this.#stream = stream;
+  }
+
+  /** @throws {ClientError} when the limit ends, or if the server does not tell its version */
+  async run(limit: CallLimit, fetchVersion: () => Promise<string>): Promise<void> {
+    const { progressMs, progressMsMax } = streamLimits;
+    await limit.pause(progressMs);
+    this.#isOrdered = hasOrderedProgress(await fetchVersion());
+    for (let pauseMs: number = progressMs; this.#isOrdered; ) {
+      const responses = this.#responses;
+      if (this.#stream.active.size > 0) this.#request();
+      await limit.pause(pauseMs);
+      pauseMs = this.#responses > responses ? progressMs : Math.min(2 * pauseMs, progressMsMax);
+    }
+  }
+
+  confirmed(watch: WatchSubscription): void {
+    this.#requestsBefore.set(watch, this.#requests);
+  }
+
+  requestForReaders(): void {
+    this.#wanted++;
+    this.#request();
+  }
+
+  /** @returns whether the readers get the response */
+  onResponse(revision: number): boolean {
+    this.#responses++;
+    for (const watch of this.#isOrdered ? this.#stream.active.values() : []) {
+      if (this.#responses > this.#requestsBefore.get(watch)!) watch.advance(revision);
+    }
+    if (this.#wanted === 0) return false;
+    this.#wanted--;
+    return true;
+  }
+
+  #request(): void {
+    this.#requests++;
+    this.#stream.requestProgress();
+  }
+}
