@@ -182,7 +182,7 @@ export class Client implements UnaryCaller {
       fetchRevision: async (key, signal) => {
         // A watch takes an empty key for the first one, and a read does not.
         const request = RangeRequest.create({ key: key.length > 0 ? key : Buffer.of(0), countOnly: true });
-        return (await this.unary(Range, request, { signal })).header?.revision ?? 0;
+        return (await this.#caller.unary(Range, request, { signal })).header?.revision ?? 0;
       },
     });
   }

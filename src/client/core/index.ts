@@ -4,6 +4,7 @@ export { Election, ElectionError } from "./concurrency/election.ts";
 export { Mutex } from "./concurrency/mutex.ts";
 export { defaultTtlSeconds, openSession, type Session } from "./concurrency/session.ts";
 export { SessionExpired } from "./concurrency/wait-for-turn.ts";
+export { NamespacedClient } from "./namespaced-client.ts";
 export { WatchCanceled } from "./watch/watch-failure.ts";
 export type { WatchOptions } from "./watch/watch-options.ts";
 export { type ResumableWatch, type WatchCall, type WatchState, WatchStream } from "./watch/watch-stream.ts";

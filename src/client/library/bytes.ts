@@ -1,5 +1,5 @@
-import { isUtf8 } from "node:buffer";
 import { type KeyRange as InnerRange, prefixRange } from "../light/index.ts";
+import { rejectUnknown, warnOfUnknown } from "./check-options.ts";
 import type { Bytes, KeyRange, LeaseId } from "./types.ts";
 
 const toLastKey = Buffer.of(0);
@@ -14,20 +14,19 @@ export function toBuffer(value: Bytes, what: string): Buffer {
   throw new TypeError(`Cannot use ${typeof value} as ${what}; expected a string or a Uint8Array`);
 }
 
-/** @throws {TypeError} if it is not valid UTF-8; `what` names the value, `instead` the field with the raw bytes */
-export function decodeUtf8(bytes: Uint8Array, what: string, instead: string): string {
-  if (!isUtf8(bytes)) throw new TypeError(`The ${what} is not valid UTF-8; use ${instead}`);
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
-}
-
 /** The range of one key or of many. @throws {TypeError} */
 export function toWireRange(target: Bytes | KeyRange): InnerRange {
   if (typeof target === "string" || target instanceof Uint8Array) {
     return { key: toBuffer(target, "key"), rangeEnd: emptyBytes };
   }
   if (typeof target === "object" && target !== null) {
-    if ("prefix" in target) return prefixRange(toBuffer(target.prefix, "prefix"));
+    if ("prefix" in target) {
+      warnOfUnknown(target, ["prefix"], "a key range");
+      return prefixRange(toBuffer(target.prefix, "prefix"));
+    }
     if ("from" in target) {
+      // With a misspelt `to`, a delete would run to the last key.
+      (target.to === undefined ? rejectUnknown : warnOfUnknown)(target, ["from", "to"], "a key range");
       const from = toBuffer(target.from, "from");
       const rangeEnd = target.to === undefined ? toLastKey : toBuffer(target.to, "to");
       // An empty range end would select only the first key.

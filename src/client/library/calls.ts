@@ -1,6 +1,7 @@
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 import type { Client as ClusterClient } from "../core/index.ts";
 import { isRepeatable } from "../light/index.ts";
+import { callOptionNames, warnOfUnknown } from "./check-options.ts";
 import { libraryLimits } from "./limits.ts";
 import { publicError } from "./translate-error.ts";
 import type { CallOptions } from "./types.ts";
@@ -23,12 +24,14 @@ export class Calls {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** @throws {EtcdError} */
+  /** `ownNames` are the options that the caller has put into the request. @throws {EtcdError} */
   unary<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Request,
     options: CallOptions = {},
+    ownNames: readonly string[] = [],
   ): Promise<Response> {
+    warnOfUnknown(options, [...ownNames, ...callOptionNames]);
     const call = (limit: Limit) => this.cluster.unary(method, request, limit);
     return this.run(call, { ...options, isRepeatable: isRepeatable(method.path) });
   }

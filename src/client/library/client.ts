@@ -1,18 +1,23 @@
+import { setMaxListeners } from "node:events";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { Client as ClusterClient } from "../core/index.ts";
+import { Client as ClusterClient, NamespacedClient } from "../core/index.ts";
 import type { ClientOptions as ClusterOptions } from "../light/index.ts";
 import type { Auth, ClusterLeases, Maintenance, Members, Roles, Users } from "./admin-types.ts";
 import { formatLeaseId, parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
 import { Calls } from "./calls.ts";
+import { warnOfUnknown } from "./check-options.ts";
 import type { ClientOptions } from "./client-options.ts";
 import { NamedElection } from "./election.ts";
+import { EtcdError } from "./error.ts";
 import { toKeyValue } from "./key-value.ts";
 import { Leases } from "./lease.ts";
-import type { Election, Lease, LeaseOptions, Lock, LockOptions } from "./lease-types.ts";
+import type { Election, Lease, LeaseOptions, Lock, LockOptions, RegisterOptions, Registration } from "./lease-types.ts";
 import { acquire, tryAcquire } from "./lock.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
 import { createMembersApi } from "./members.ts";
+import { put } from "./put.ts";
 import { RangeReader } from "./range-reader.ts";
+import { register } from "./registration.ts";
 import { runAsOwner } from "./run-as-owner.ts";
 import { transact } from "./transact.ts";
 import type { Operation, Transaction, TransactionResult } from "./transaction-types.ts";
@@ -32,10 +37,11 @@ import type {
 import { createAuthApi, createRoles, createUsersApi } from "./users.ts";
 import { KeyWatch } from "./watch.ts";
 import type { Watch, WatchOptions } from "./watch-types.ts";
-import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requests.ts";
+import { deleteRequest, deleteResult, putRequest } from "./write-requests.ts";
 
-const { DeleteRange, Put, Range } = services["etcdserverpb.KV"];
+const { DeleteRange, Range } = services["etcdserverpb.KV"];
 const { RangeRequest } = etcdserverpb;
+const readOptionNames = ["revision", "serializable"];
 
 /** A client for an etcd cluster. It connects on the first call, and reconnects whenever a connection breaks. */
 export class Client implements AsyncDisposable {
@@ -49,13 +55,21 @@ export class Client implements AsyncDisposable {
   readonly roles: Roles;
   readonly #calls: Calls;
   readonly #leases: Leases;
+  readonly #closing = new AbortController();
 
   /** @throws {TypeError} for an invalid option @throws {Error} if a TLS file cannot be used */
   constructor(options: ClientOptions) {
-    const { timeoutMs } = options;
     const clusterOptions = toClusterOptions(options);
-    const connect = (endpoints: readonly string[]) =>
-      new Calls(new ClusterClient({ ...clusterOptions, endpoints }), timeoutMs);
+    const prefix = toBuffer(options.namespace ?? "", "namespace");
+    const connect = (endpoints: readonly string[]): Calls => {
+      const own = { ...clusterOptions, endpoints };
+      return new Calls(
+        prefix.length === 0 ? new ClusterClient(own) : new NamespacedClient(own, prefix),
+        options.timeoutMs,
+      );
+    };
+    // Each registration listens to it.
+    setMaxListeners(0, this.#closing.signal);
     const { endpoints } = clusterOptions;
     const calls = connect(endpoints);
     this.#calls = calls;
@@ -72,7 +86,7 @@ export class Client implements AsyncDisposable {
   async get(key: Bytes, options: ReadOptions = {}): Promise<KeyValue | undefined> {
     const { revision = 0, serializable = false } = options;
     const wanted = { key: toBuffer(key, "key"), revision: BigInt(revision), serializable };
-    return toKeyValue((await this.#calls.unary(Range, RangeRequest.create(wanted), options)).kvs[0]);
+    return toKeyValue((await this.#calls.unary(Range, RangeRequest.create(wanted), options, readOptionNames)).kvs[0]);
   }
 
   /** Reads a key range. Iterate over the result, or call `toArray()`. @throws {EtcdError} during iteration */
@@ -88,18 +102,17 @@ export class Client implements AsyncDisposable {
     const { revision = 0, serializable = false } = options;
     const wanted = { revision: BigInt(revision), serializable, countOnly: true };
     const request = RangeRequest.create({ ...toWireRange(range), ...wanted });
-    return (await this.#calls.unary(Range, request, options)).count;
+    return (await this.#calls.unary(Range, request, options, readOptionNames)).count;
   }
 
   /** Sets the value of a key. @throws {EtcdError} */
   async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
-    const response = await this.#calls.unary(Put, putRequest(key, value, options), options);
-    return putResult(response, response.header?.revision ?? 0);
+    return put(this.#calls, putRequest(key, value, options), options);
   }
 
   /** Deletes a key, or all keys of a range. @throws {EtcdError} */
   async delete(target: Bytes | KeyRange, options: DeleteOptions = {}): Promise<DeleteResult> {
-    const response = await this.#calls.unary(DeleteRange, deleteRequest(target, options), options);
+    const response = await this.#calls.unary(DeleteRange, deleteRequest(target, options), options, ["withPrevious"]);
     return deleteResult(response, response.header?.revision ?? 0);
   }
 
@@ -122,6 +135,16 @@ export class Client implements AsyncDisposable {
   /** Grants a lease and keeps it alive until it is closed. @throws {EtcdError} */
   lease(options: LeaseOptions = {}): Promise<Lease> {
     return this.#leases.open(options);
+  }
+
+  /**
+   * Keeps a key in the cluster until the registration or the client is closed. The key is written again after any
+   * outage, and if it is deleted. Resolves after the first write.
+   * @throws {EtcdError} if the cluster rejects that write
+   */
+  async register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
+    const parts = { calls: this.#calls, leases: this.#leases, closing: this.#closing.signal };
+    return register({ ...parts, key: toBuffer(key, "key"), value: toBuffer(value, "value") }, options);
   }
 
   /**
@@ -153,6 +176,7 @@ export class Client implements AsyncDisposable {
 
   /** Closes the client: revokes its leases, releases its locks, and cancels its calls and watches. */
   async close(): Promise<void> {
+    this.#closing.abort(new EtcdError("the client is closed", { code: "CLOSED", retry: "useless" }));
     await this.#leases.close();
     this.#calls.cluster.close();
   }
@@ -164,8 +188,23 @@ export class Client implements AsyncDisposable {
 
 /** @throws {TypeError} */
 function toClusterOptions(options: ClientOptions): ClusterOptions {
-  const { credentials, endpoints, tls } = options;
-  return { endpoints: typeof endpoints === "string" ? [endpoints] : endpoints, credentials, tls, probesMembers: true };
+  const endpoints = typeof options?.endpoints === "string" ? [options.endpoints] : options?.endpoints;
+  if (!Array.isArray(endpoints) || endpoints.length === 0 || !endpoints.every((one) => typeof one === "string")) {
+    throw new TypeError(
+      'Cannot create a client: no endpoints; expected { endpoints: "http://host:2379" }, or a list of such strings',
+    );
+  }
+  const { credentials, tls } = options;
+  warnOfUnknown(options, ["endpoints", "tls", "credentials", "namespace", "timeoutMs"], "the options of a client");
+  if (typeof tls === "object") {
+    warnOfUnknown(
+      tls,
+      ["caFile", "certFile", "keyFile", "ca", "cert", "key", "serverName", "insecureSkipVerify"],
+      "tls",
+    );
+  }
+  if (credentials !== undefined) warnOfUnknown(credentials, ["user", "password"], "credentials");
+  return { endpoints, credentials, tls, probesMembers: true };
 }
 
 const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];

@@ -1,7 +1,8 @@
 import { Election as ClusterElection, ElectionError } from "../core/index.ts";
 import { toBuffer } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
+import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { decodeKeyValue, toKeyValue } from "./key-value.ts";
 import type { HeldLease, Leases } from "./lease.ts";
 import type { Election, Leadership, LockOptions } from "./lease-types.ts";
 import type { Owner } from "./owner.ts";
@@ -44,6 +45,7 @@ export class NamedElection implements Election {
   }
 
   async leader(options: CallOptions = {}): Promise<KeyValue | undefined> {
+    warnOfUnknown(options, callOptionNames);
     const { calls } = this.#parts;
     const response = await calls.run((limit) => this.#asObserver().leader(limit).catch(undefinedWithoutLeader), {
       ...options,
@@ -52,13 +54,11 @@ export class NamedElection implements Election {
     return toKeyValue(response?.kvs[0]);
   }
 
-  async *observe({
-    signal,
-  }: {
-    readonly signal?: AbortSignal | undefined;
-  } = {}): AsyncGenerator<KeyValue, undefined, void> {
+  async *observe(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<KeyValue, undefined, void> {
+    warnOfUnknown(options, ["signal"]);
+    const { signal } = options;
     try {
-      for await (const { kvs } of this.#asObserver().observe({ signal })) yield new DecodedKeyValue(kvs[0]!);
+      for await (const { kvs } of this.#asObserver().observe({ signal })) yield decodeKeyValue(kvs[0]!);
       return undefined;
     } catch (error) {
       throw publicError(error, { isRepeatable: true, signal });

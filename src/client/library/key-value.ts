@@ -1,53 +1,53 @@
+import { isUtf8 } from "node:buffer";
 import { inspect } from "node:util";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
-import { decodeUtf8, formatLeaseId } from "./bytes.ts";
-import type { KeyValue, LeaseId } from "./types.ts";
+import { formatLeaseId } from "./bytes.ts";
+import type { KeyValue } from "./types.ts";
 
-/** A key-value pair. Strings are decoded on access. */
-export class DecodedKeyValue implements KeyValue {
-  readonly keyBytes: Uint8Array;
-  readonly valueBytes: Uint8Array;
-  readonly createRevision: number;
-  readonly modRevision: number;
-  readonly version: number;
-  readonly lease: LeaseId | undefined;
-
-  constructor(kv: mvccpb.KeyValue) {
-    this.keyBytes = kv.key;
-    this.valueBytes = kv.value;
-    this.createRevision = kv.createRevision;
-    this.modRevision = kv.modRevision;
-    this.version = Number(kv.version);
-    this.lease = formatLeaseId(kv.lease);
-  }
-
-  get key(): string {
-    return decodeUtf8(this.keyBytes, "key", "keyBytes");
-  }
-
-  get value(): string {
-    return decodeUtf8(this.valueBytes, "value", "valueBytes");
-  }
-
-  /** For `JSON.stringify`: strings where the bytes are valid UTF-8. */
-  toJSON(): object {
-    const { keyBytes, valueBytes, ...facts } = this;
-    return { key: readable(keyBytes), value: readable(valueBytes), ...facts };
-  }
-
-  [inspect.custom](): object {
-    return this.toJSON();
-  }
+interface RawFields {
+  readonly keyBytes: Buffer;
+  readonly valueBytes?: Buffer;
 }
 
-function readable(bytes: Uint8Array): string | Uint8Array {
-  try {
-    return decodeUtf8(bytes, "", "");
-  } catch {
-    return bytes;
-  }
+/** Logs and JSON show each of key and value once: as a string if it is one, and else as bytes. */
+function toPrinted(this: RawFields): object {
+  const { keyBytes, valueBytes, ...others } = this;
+  return { key: keyBytes, ...(valueBytes && { value: valueBytes }), ...others };
 }
 
-export function toKeyValue(kv: mvccpb.KeyValue | undefined): DecodedKeyValue | undefined {
-  return kv === undefined ? undefined : new DecodedKeyValue(kv);
+const printing = { toJSON: { value: toPrinted }, [inspect.custom]: { value: toPrinted } };
+
+/** Bytes that are not UTF-8 have no string. Reading it throws, and a copy of the object lacks it. */
+function addString(result: object, name: "key" | "value", bytes: Buffer): void {
+  if (isUtf8(bytes)) {
+    (result as Record<string, string>)[name] = bytes.toString();
+    return;
+  }
+  Object.defineProperty(result, name, {
+    get() {
+      throw new TypeError(`The ${name} is not valid UTF-8; use ${name}Bytes`);
+    },
+  });
+}
+
+/** Completes a result with `key`, and with `value` if it has `valueBytes`. It remains a plain object. */
+export function withStrings<Fields extends RawFields>(fields: Fields): Fields & Pick<KeyValue, "key" | "value"> {
+  addString(fields, "key", fields.keyBytes);
+  if (fields.valueBytes !== undefined) addString(fields, "value", fields.valueBytes);
+  return Object.defineProperties(fields, printing) as Fields & Pick<KeyValue, "key" | "value">;
+}
+
+export function decodeKeyValue(kv: mvccpb.KeyValue): KeyValue {
+  return withStrings({
+    keyBytes: kv.key,
+    valueBytes: kv.value,
+    createRevision: kv.createRevision,
+    modRevision: kv.modRevision,
+    version: Number(kv.version),
+    lease: formatLeaseId(kv.lease),
+  });
+}
+
+export function toKeyValue(kv: mvccpb.KeyValue | undefined): KeyValue | undefined {
+  return kv && decodeKeyValue(kv);
 }

@@ -25,6 +25,23 @@ export interface Lease extends AsyncDisposable {
   close(): Promise<void>;
 }
 
+export interface RegisterOptions extends LeaseOptions {
+  /** Ends the registration, or the wait for it. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long to wait for the first write, in milliseconds. @default no timeout */
+  readonly timeoutMs?: number | undefined;
+  /** Called whenever the key has been written. */
+  readonly onRegistered?: (() => void) | undefined;
+  /** Called when the key is gone or may be, and when the cluster rejects a new write for a new reason. */
+  readonly onLost?: ((reason: Error) => void) | undefined;
+}
+
+/** A key that exists as long as this process runs and reaches the cluster. */
+export interface Registration extends AsyncDisposable {
+  /** Deletes the key. If no server is reached within 5 seconds, it is deleted when its lease expires. */
+  close(): Promise<void>;
+}
+
 /** Exclusive ownership of a lock or of leadership. */
 export interface Ownership extends AsyncDisposable {
   /** The key that represents the ownership. */

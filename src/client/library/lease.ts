@@ -1,6 +1,7 @@
 import { openSession, type Session } from "../core/index.ts";
 import { formatLeaseId } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
+import { callOptionNames, warnOfUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
 import type { Lease, LeaseOptions } from "./lease-types.ts";
 import { libraryLimits } from "./limits.ts";
@@ -65,10 +66,9 @@ export class Leases {
 
   /** @throws {EtcdError} */
   async open(options: LeaseOptions): Promise<HeldLease> {
+    warnOfUnknown(options, ["ttlSeconds", ...callOptionNames]);
     const { ttlSeconds = libraryLimits.ttlSeconds, ...callOptions } = options;
-    if (!Number.isInteger(ttlSeconds) || ttlSeconds < 1) {
-      throw new TypeError(`Invalid lease TTL ${ttlSeconds}; expected a whole number of seconds, at least 1`);
-    }
+    checkTtl(ttlSeconds);
     const session = await this.#calls.run((limit) => openSession(this.#calls.cluster, { ttlSeconds, ...limit }), {
       ...callOptions,
       isRepeatable: true,
@@ -85,5 +85,14 @@ export class Leases {
 
 /** Whether an operation that writes a key with its own lease should start over. */
 export function isWorthNewLease(error: unknown): boolean {
-  return error instanceof EtcdError && (error.retry !== "useless" || error.code === "LEASE_NOT_FOUND");
+  return (
+    error instanceof EtcdError &&
+    (error.retry !== "useless" || error.code === "LEASE_NOT_FOUND" || error.code === "LEASE_LOST")
+  );
+}
+
+/** @throws {TypeError} */
+export function checkTtl(ttlSeconds: number): void {
+  if (Number.isInteger(ttlSeconds) && ttlSeconds >= 1) return;
+  throw new TypeError(`Invalid lease TTL ${ttlSeconds}; expected a whole number of seconds, at least 1`);
 }

@@ -3,6 +3,7 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { abortWith } from "./abort-with.ts";
 import type { Alarm, Maintenance, MemberCallOptions, MemberStatus } from "./admin-types.ts";
 import type { Calls } from "./calls.ts";
+import { callOptionNames, warnOfUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
 import { parseMemberId } from "./members.ts";
 import { publicError } from "./translate-error.ts";
@@ -32,7 +33,7 @@ export class ClusterMaintenance implements Maintenance {
 
   status(options: MemberCallOptions = {}): Promise<MemberStatus> {
     return this.#withEndpoint(options, async (calls) =>
-      toMemberStatus(await calls.unary(Status, StatusRequest.create(), options)),
+      toMemberStatus(await calls.unary(Status, StatusRequest.create(), options, ["endpoint"])),
     );
   }
 
@@ -43,10 +44,13 @@ export class ClusterMaintenance implements Maintenance {
 
   async defragment(options: MemberCallOptions = {}): Promise<void> {
     const request = DefragmentRequest.create();
-    await this.#withEndpoint(options, (calls) => calls.unary(Defragment, request, { ...unlimited, ...options }));
+    await this.#withEndpoint(options, (calls) =>
+      calls.unary(Defragment, request, { ...unlimited, ...options }, ["endpoint"]),
+    );
   }
 
   async *snapshot(options: MemberCallOptions = {}): AsyncGenerator<Uint8Array, undefined, void> {
+    warnOfUnknown(options, ["endpoint", ...callOptionNames]);
     const { endpoint, signal, timeoutMs = unlimited.timeoutMs } = options;
     const calls = endpoint === undefined ? this.#access.calls : this.#access.connect(endpoint);
     try {

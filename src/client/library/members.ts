@@ -24,9 +24,9 @@ export function createMembersApi(calls: Calls): Members {
       const request = MemberListRequest.create({ linearizable: true });
       return (await calls.unary(MemberList, request, options)).members.map(toMember);
     },
-    async add(peerUrls, { isLearner = false, ...options } = {}) {
-      const request = MemberAddRequest.create({ peerUrls, isLearner });
-      return toMember((await calls.unary(MemberAdd, request, options)).member!);
+    async add(peerUrls, options = {}) {
+      const request = MemberAddRequest.create({ peerUrls, isLearner: options.isLearner ?? false });
+      return toMember((await calls.unary(MemberAdd, request, options, ["isLearner"])).member!);
     },
     async promote(id, options) {
       const request = MemberPromoteRequest.create({ id: parseMemberId(id) });

@@ -1,9 +1,38 @@
-import type { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
+import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { type KeyRange, readInParts } from "../light/index.ts";
 import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import { DecodedKeyValue } from "./key-value.ts";
+import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { decodeKeyValue } from "./key-value.ts";
 import type { Bytes, KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
+
+const { SortOrder, SortTarget } = etcdserverpb;
+const sortOrders = { ascending: SortOrder.ASCEND, descending: SortOrder.DESCEND } as const;
+const sortTargets = {
+  key: SortTarget.KEY,
+  value: SortTarget.VALUE,
+  version: SortTarget.VERSION,
+  createRevision: SortTarget.CREATE,
+  modRevision: SortTarget.MOD,
+} as const;
+
+export const rangeOptionNames = ["keysOnly", "limit", "revision", "sortBy", "order"] as const;
+
+/** Returns undefined for ascending keys, which is the order of every range. @throws {TypeError} */
+export function toWireSort({
+  sortBy = "key",
+  order = "ascending",
+}: ReadAllOptions): Pick<etcdserverpb.RangeRequest, "sortOrder" | "sortTarget"> | undefined {
+  for (const [name, value, table] of [
+    ["sortBy", sortBy, sortTargets],
+    ["order", order, sortOrders],
+  ] as const) {
+    if (Object.hasOwn(table, value)) continue;
+    throw new TypeError(`Invalid ${name} ${JSON.stringify(value)}; expected ${Object.keys(table).join(", ")}`);
+  }
+  if (sortBy === "key" && order === "ascending") return undefined;
+  return { sortOrder: sortOrders[order], sortTarget: sortTargets[sortBy] };
+}
 
 type Page = IteratorResult<etcdserverpb.RangeResponse, void>;
 
@@ -16,11 +45,12 @@ export class RangeReader implements KeyValues {
 
   /** Reads nothing yet. @throws {TypeError} */
   constructor(calls: Calls, range: KeyRange, options: ReadAllOptions) {
-    const { keysOnly = false, limit, revision = 0, serializable = false } = options;
-    const read = { range, revision, isKeysOnly: keysOnly, serializable };
+    warnOfUnknown(options, [...rangeOptionNames, "serializable", ...callOptionNames]);
+    const { keysOnly = false, limit, revision = 0, serializable = false, signal, timeoutMs } = options;
+    const read = { range, revision, isKeysOnly: keysOnly, serializable, sort: toWireSort(options) };
     const keysMax = limit ?? Number.POSITIVE_INFINITY;
     if (!(keysMax >= 1)) throw new TypeError(`Invalid limit ${limit}; expected at least 1`);
-    this.#parts = readInParts(calls, { ...read, keysMax }, options);
+    this.#parts = readInParts(calls, { ...read, keysMax }, { signal, timeoutMs });
     this.#wantedRevision = revision;
   }
 
@@ -36,7 +66,7 @@ export class RangeReader implements KeyValues {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<KeyValue, void, void> {
-    for await (const kv of this.messages()) yield new DecodedKeyValue(kv);
+    for await (const kv of this.messages()) yield decodeKeyValue(kv);
   }
 
   async *messages(): AsyncGenerator<mvccpb.KeyValue, void, void> {

@@ -1,5 +1,6 @@
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Calls } from "./calls.ts";
+import { rejectUnknown } from "./check-options.ts";
 import { EncodedCondition, EncodedOperation } from "./encoded.ts";
 import type { Operation, Transaction, TransactionResult } from "./transaction-types.ts";
 import type { CallOptions } from "./types.ts";
@@ -10,11 +11,11 @@ const { Txn } = services["etcdserverpb.KV"];
 type AnyOperations = readonly Operation<unknown>[];
 
 /** @throws {TypeError} */
-export function transactionRequest<Do extends AnyOperations, Else extends AnyOperations>({
-  if: conditions = [],
-  do: wanted = [] as never,
-  else: other = [] as never,
-}: Transaction<Do, Else>): etcdserverpb.TxnRequest {
+export function transactionRequest<Do extends AnyOperations, Else extends AnyOperations>(
+  transaction: Transaction<Do, Else>,
+): etcdserverpb.TxnRequest {
+  rejectUnknown(transaction, ["if", "do", "else"], "a transaction");
+  const { if: conditions = [], do: wanted = [], else: other = [] } = transaction;
   return TxnRequest.create({
     compare: conditions.map((condition) => {
       if (condition instanceof EncodedCondition) return condition.message;

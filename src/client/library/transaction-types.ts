@@ -63,7 +63,7 @@ export type TransactionResult<Do extends readonly Operation<unknown>[], Else ext
 export interface Operations {
   get(key: Bytes): Operation<KeyValue | undefined>;
   getAll(range: KeyRange, options?: Omit<ReadAllOptions, keyof CallOptions | "serializable">): Operation<RangeResult>;
-  put(key: Bytes, value: Bytes, options?: Omit<PutOptions, keyof CallOptions>): Operation<PutResult>;
+  put(key: Bytes, value: Bytes, options?: Omit<PutOptions, keyof CallOptions | "ttlSeconds">): Operation<PutResult>;
   delete(target: Bytes | KeyRange, options?: Omit<DeleteOptions, keyof CallOptions>): Operation<DeleteResult>;
   /** A nested transaction. */
   transaction<

@@ -1,7 +1,9 @@
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
+import { warnOfUnknown } from "./check-options.ts";
 import { EncodedCondition, EncodedOperation } from "./encoded.ts";
-import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
+import { decodeKeyValue, toKeyValue } from "./key-value.ts";
+import { rangeOptionNames, toWireSort } from "./range-reader.ts";
 import { transactionRequest, transactionResult } from "./transact.ts";
 import type { Comparable, Condition, Operations, RangeResult, Relation } from "./transaction-types.ts";
 import type { Bytes, DeleteResult, KeyRange, KeyValue, PutResult } from "./types.ts";
@@ -50,31 +52,29 @@ export const op: Operations = {
       RequestOp.create({ requestRange: RangeRequest.create({ key: toBuffer(key, "key") }) }),
       ({ responseRange }) => toKeyValue(responseRange?.kvs[0]),
     ),
-  getAll: (range, { keysOnly = false, limit = 0, revision = 0 } = {}) =>
-    new EncodedOperation<RangeResult>(
-      RequestOp.create({
-        requestRange: RangeRequest.create({
-          ...toWireRange(range),
-          keysOnly,
-          limit: BigInt(limit),
-          revision: BigInt(revision),
-        }),
-      }),
-      ({ responseRange }) => ({
-        pairs: responseRange!.kvs.map((kv) => new DecodedKeyValue(kv)),
-        count: responseRange!.count,
-      }),
-    ),
-  put: (key, value, options) =>
-    new EncodedOperation<PutResult>(
+  getAll(range, options = {}) {
+    warnOfUnknown(options, rangeOptionNames);
+    const { keysOnly = false, limit = 0, revision = 0 } = options;
+    const wanted = { keysOnly, limit: BigInt(limit), revision: BigInt(revision), ...toWireSort(options) };
+    return new EncodedOperation<RangeResult>(
+      RequestOp.create({ requestRange: RangeRequest.create({ ...toWireRange(range), ...wanted }) }),
+      ({ responseRange }) => ({ pairs: responseRange!.kvs.map(decodeKeyValue), count: responseRange!.count }),
+    );
+  },
+  put(key, value, options = {}) {
+    warnOfUnknown(options, ["lease", "withPrevious"]);
+    return new EncodedOperation<PutResult>(
       RequestOp.create({ requestPut: putRequest(key, value, options) }),
       ({ responsePut }, revision) => putResult(responsePut!, revision),
-    ),
-  delete: (target, options) =>
-    new EncodedOperation<DeleteResult>(
+    );
+  },
+  delete(target, options = {}) {
+    warnOfUnknown(options, ["withPrevious"]);
+    return new EncodedOperation<DeleteResult>(
       RequestOp.create({ requestDeleteRange: deleteRequest(target, options) }),
       ({ responseDeleteRange }, revision) => deleteResult(responseDeleteRange!, revision),
-    ),
+    );
+  },
   transaction: (transaction) =>
     new EncodedOperation(
       RequestOp.create({ requestTxn: transactionRequest(transaction) }),

@@ -23,7 +23,7 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-/** A key with its value. */
+/** A key with its value, as a plain object. */
 export interface KeyValue {
   /** The key as a string. @throws {TypeError} if it is not valid UTF-8; use `keyBytes` instead */
   readonly key: string;
@@ -53,9 +53,13 @@ export interface ReadAllOptions extends ReadOptions {
   readonly keysOnly?: boolean | undefined;
   /** The maximum number of keys. @default all */
   readonly limit?: number | undefined;
+  /** The server sorts before it applies `limit`. Only ascending keys are read in pages. @default "key" */
+  readonly sortBy?: "key" | "value" | "version" | "createRevision" | "modRevision" | undefined;
+  /** @default "ascending" */
+  readonly order?: "ascending" | "descending" | undefined;
 }
 
-/** Key-values in key order at one revision, fetched in pages during iteration. Can be iterated once. */
+/** Key-values at one revision, fetched in pages during iteration. Can be iterated once. */
 export interface KeyValues extends AsyncIterable<KeyValue> {
   /** Resolves to the revision of the read once the first page arrives. Watch from `revision + 1` to miss no event. */
   revision(): Promise<number>;
@@ -66,6 +70,8 @@ export interface KeyValues extends AsyncIterable<KeyValue> {
 export interface PutOptions extends CallOptions {
   /** Attaches the key to a lease. The key is deleted when the lease expires or is revoked. @default no lease */
   readonly lease?: { readonly id: LeaseId } | LeaseId | undefined;
+  /** Deletes the key after this many seconds, by a lease of its own that nobody renews. Excludes `lease`. */
+  readonly ttlSeconds?: number | undefined;
   /** Returns the previous key-value in `previous`. @default false */
   readonly withPrevious?: boolean | undefined;
 }

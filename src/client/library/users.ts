@@ -27,7 +27,7 @@ export function createUsersApi(calls: Calls): Users {
         password: password ?? "",
         options: authpb.UserAddOptions.create({ noPassword }),
       });
-      await calls.unary(method.UserAdd, add, options);
+      await calls.unary(method.UserAdd, add, options, ["password"]);
     },
     async setPassword(name, password, options) {
       const change = request.AuthUserChangePasswordRequest.create({ name, password });

@@ -29,8 +29,9 @@ export interface DeleteEvent {
 
 /**
  * Changes up to `revision` are compacted and cannot be delivered: the watch started too far in the past, or was
- * disconnected for too long. The reader's state may be stale. The watch resumes after `revision`; with `withCurrent` it
- * first delivers all current key-values again.
+ * disconnected for too long. A restore of the cluster has the same effect, and `revision` may then be lower than
+ * before. The reader's state may be stale. The watch resumes after `revision`; with `withCurrent` it first delivers all
+ * current key-values again.
  */
 export interface CompactedEvent {
   readonly type: "compacted";

@@ -2,13 +2,14 @@ import { etcdErrors } from "../../platform/base/index.ts";
 import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { ClientError } from "../light/index.ts";
 import { abortWith } from "./abort-with.ts";
-import { decodeUtf8, toWireRange } from "./bytes.ts";
+import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
+import { warnOfUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
-import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
+import { decodeKeyValue, toKeyValue, withStrings } from "./key-value.ts";
 import { RangeReader } from "./range-reader.ts";
 import { publicError } from "./translate-error.ts";
-import type { Bytes, KeyRange, KeyValue } from "./types.ts";
+import type { Bytes, KeyRange } from "./types.ts";
 import type { DeleteEvent, PutEvent, Watch, WatchEvent, WatchOptions } from "./watch-types.ts";
 
 interface EventDetails {
@@ -16,39 +17,22 @@ interface EventDetails {
   readonly endsRevision: boolean;
 }
 
-class DecodedPutEvent extends DecodedKeyValue implements PutEvent {
-  readonly type = "put";
-  readonly previous: KeyValue | undefined;
-  readonly endsRevision: boolean;
-
-  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventDetails) {
-    super(kv);
-    this.previous = toKeyValue(previous);
-    this.endsRevision = endsRevision;
-  }
-
-  get revision(): number {
-    return this.modRevision;
-  }
+function toPutEvent(kv: mvccpb.KeyValue, { previous, endsRevision }: EventDetails): PutEvent {
+  const event = { type: "put", revision: kv.modRevision, previous: toKeyValue(previous), endsRevision } as const;
+  return Object.assign(decodeKeyValue(kv), event);
 }
 
-class DecodedDeleteEvent implements DeleteEvent {
-  readonly type = "delete";
-  readonly revision: number;
-  readonly keyBytes: Uint8Array;
-  readonly previous: KeyValue | undefined;
-  readonly endsRevision: boolean;
-
-  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventDetails) {
-    this.revision = kv.modRevision;
-    this.keyBytes = kv.key;
-    this.previous = toKeyValue(previous);
-    this.endsRevision = endsRevision;
-  }
-
-  get key(): string {
-    return decodeUtf8(this.keyBytes, "key", "keyBytes");
-  }
+function toDeleteEvent(
+  { key, modRevision: revision }: mvccpb.KeyValue,
+  { previous, endsRevision }: EventDetails,
+): DeleteEvent {
+  return withStrings({
+    type: "delete",
+    revision,
+    keyBytes: key,
+    previous: toKeyValue(previous),
+    endsRevision,
+  } as const);
 }
 
 /** Responses contain whole revisions: the underlying client joins fragments. */
@@ -56,7 +40,7 @@ function* decodeEvents({ events }: etcdserverpb.WatchResponse): Generator<PutEve
   for (const [at, { kv, prevKv: previous, type }] of events.entries()) {
     const endsRevision = events[at + 1]?.kv?.modRevision !== kv!.modRevision;
     const facts = { previous, endsRevision };
-    yield type === mvccpb.EventType.DELETE ? new DecodedDeleteEvent(kv!, facts) : new DecodedPutEvent(kv!, facts);
+    yield type === mvccpb.EventType.DELETE ? toDeleteEvent(kv!, facts) : toPutEvent(kv!, facts);
   }
 }
 
@@ -87,6 +71,7 @@ export class KeyWatch implements Watch {
 
   /** Starts immediately. @throws {TypeError} */
   constructor(calls: Calls, target: Bytes | KeyRange, options: WatchOptions) {
+    warnOfUnknown(options, ["fromRevision", "withCurrent", "withPrevious", "only", "signal"]);
     const { fromRevision = 0, signal, withCurrent = false } = options;
     if (withCurrent && fromRevision !== 0) {
       throw new TypeError("The watch options withCurrent and fromRevision are mutually exclusive");
@@ -167,7 +152,7 @@ export class KeyWatch implements Watch {
       const revision = await begun;
       try {
         for await (const kv of pairs.messages()) {
-          if (only !== "delete") yield new DecodedPutEvent(kv, present);
+          if (only !== "delete") yield toPutEvent(kv, present);
         }
       } catch (error) {
         if (!(error instanceof EtcdError && ["COMPACTED", "FUTURE_REVISION"].includes(error.code))) throw error;

@@ -1,6 +1,6 @@
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
-import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
+import { decodeKeyValue, toKeyValue } from "./key-value.ts";
 import type { Bytes, DeleteResult, KeyRange, PutOptions, PutResult } from "./types.ts";
 
 const { DeleteRangeRequest, PutRequest } = etcdserverpb;
@@ -32,5 +32,5 @@ export function deleteRequest(
 }
 
 export function deleteResult({ deleted, prevKvs }: etcdserverpb.DeleteRangeResponse, revision: number): DeleteResult {
-  return { revision, deleted, previous: prevKvs.map((kv) => new DecodedKeyValue(kv)) };
+  return { revision, deleted, previous: prevKvs.map(decodeKeyValue) };
 }

@@ -15,6 +15,8 @@ interface RangeRead {
   readonly keysMax?: number;
   /** @default false */
   readonly serializable?: boolean;
+  /** A page can only continue after a key, so any other order is read as one page. @default ascending keys */
+  readonly sort?: Pick<etcdserverpb.RangeRequest, "sortOrder" | "sortTarget"> | undefined;
 }
 
 /**
@@ -27,10 +29,11 @@ export async function* readInParts(
   read: RangeRead,
   options: CallOptions,
 ): AsyncGenerator<etcdserverpb.RangeResponse, void, Buffer | undefined> {
-  const { isKeysOnly, range, serializable = false } = read;
+  const { isKeysOnly, range, serializable = false, sort } = read;
   const { partKeysMax, partKeysMin } = clientLimits;
   let { revision, keysMax: left = Number.POSITIVE_INFINITY } = read;
   let limit: number = isKeysOnly ? partKeysMax : partKeysMin;
+  if (sort !== undefined) limit = Number.isFinite(left) ? left : 0;
   let { key } = range;
   for (;;) {
     const request = etcdserverpb.RangeRequest.create({
@@ -40,6 +43,7 @@ export async function* readInParts(
       revision: BigInt(revision),
       keysOnly: isKeysOnly,
       serializable,
+      ...sort,
     });
     const response = await caller.unary(Range, request, options);
     if (revision === 0) revision = response.header?.revision ?? 0;

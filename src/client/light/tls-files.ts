@@ -19,6 +19,10 @@ export interface TlsOptions {
   /** This client's certificate; requires `keyFile`. */
   readonly certFile?: string | undefined;
   readonly keyFile?: string | undefined;
+  /** The contents, instead of each file. */
+  readonly ca?: string | Uint8Array | undefined;
+  readonly cert?: string | Uint8Array | undefined;
+  readonly key?: string | Uint8Array | undefined;
   /** The name that server certificates must be valid for. @default the endpoint's */
   readonly serverName?: string | undefined;
   /** Accepts any server certificate. */
@@ -39,9 +43,15 @@ export class TlsFileError extends Error {
 }
 
 function read(
-  path: string | undefined,
-  setting: string,
+  options: TlsOptions,
+  name: "ca" | "cert" | "key",
 ): { readonly file: TlsFile; readonly bytes: Buffer } | undefined {
+  const setting = `${name}File` as const;
+  const { [setting]: path, [name]: contents } = options;
+  if (contents !== undefined) {
+    if (path !== undefined) throw new TlsFileError(`Cannot use both tls.${name} and tls.${setting}; choose one`);
+    return { file: { path: `tls.${name}`, setting: name }, bytes: Buffer.from(contents) };
+  }
   if (path === undefined) return undefined;
   try {
     return { file: { path, setting }, bytes: readFileSync(path) };
@@ -54,12 +64,15 @@ function read(
 
 /** @throws {TlsFileError} */
 export function readTlsFiles(options: TlsOptions): TlsMaterial {
-  const { certFile, keyFile, caFile, insecureSkipVerify = false } = options;
+  const { insecureSkipVerify = false } = options;
+  const [caFile, certFile, keyFile] = (["ca", "cert", "key"] as const).map((name) =>
+    options[name] === undefined ? options[`${name}File`] : `tls.${name}`,
+  );
   if ((certFile === undefined) !== (keyFile === undefined)) {
     const files = `key: ${keyFile ?? ""}, cert: ${certFile ?? ""}`;
     throw new TlsFileError(`KeyFile and CertFile must both be present[${files}]`);
   }
-  const [ca, cert, key] = [read(caFile, "caFile"), read(certFile, "certFile"), read(keyFile, "keyFile")];
+  const [ca, cert, key] = [read(options, "ca"), read(options, "cert"), read(options, "key")];
   try {
     const caBundle = ca && readCertificates(ca.file, ca.bytes);
     const secureContext = createTlsContext({ identity: cert && key && parseIdentity(cert, key), caBundle });

@@ -1,5 +1,6 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
+import { Namespace } from "../../client/namespace/index.ts";
 import { discoverServers, formatRecordUrl } from "../../client/srv/index.ts";
 import { type Logger, Turns } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
@@ -31,7 +32,6 @@ import { loadCredentials, OwnCalls } from "./cluster/own-calls.ts";
 import { httpEndpoints } from "./http-endpoints.ts";
 import { proxyLimits } from "./limits.ts";
 import { type ListenerTls, openListenerTls } from "./listener-tls.ts";
-import { Namespace } from "./namespace/namespace.ts";
 import { allMethods } from "./services/all-methods.ts";
 import { callHooks } from "./services/call-hooks.ts";
 import { memberListMethod, Registration } from "./services/members.ts";

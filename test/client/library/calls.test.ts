@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
+import { inspect } from "node:util";
 import { Client, compare, EtcdError, op } from "../../../src/client/library/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
@@ -206,10 +207,74 @@ async function administer(client: Client): Promise<void> {
   }
 }
 
+async function copyResults(client: Client): Promise<void> {
+  const { revision } = await client.put("plain", "1");
+  const pair = await client.get("plain");
+  await client.delete("plain");
+  await using watch = client.watch("plain", { fromRevision: revision, withPrevious: true });
+  for (const result of [pair, (await watch.next()).value, (await watch.next()).value]) {
+    assert.deepEqual({ ...result }, result);
+    for (const copy of [structuredClone(result), JSON.parse(JSON.stringify(result))]) {
+      assert.deepEqual([copy.key, copy.value, copy.revision], ["plain", result.value, result.revision]);
+    }
+    assert.match(inspect(result), /key: 'plain'/);
+  }
+  await client.put("plain", Uint8Array.of(0xff));
+  assert.deepEqual(structuredClone(await client.get("plain"))?.valueBytes, Uint8Array.of(0xff));
+}
+
+async function sortRanges(client: Client): Promise<void> {
+  // More keys than one page has.
+  const keys = Array.from({ length: 40 }, (_, n) => `sorted/${(n * 7) % 40}`);
+  for (const key of keys) await client.put(key, "");
+  for (const [options, expected] of [
+    [{ sortBy: "createRevision" }, keys],
+    [{ order: "descending" }, keys.toSorted().reverse()],
+    [{ sortBy: "modRevision", order: "descending", limit: 20 }, keys.toReversed().slice(0, 20)],
+  ] as const) {
+    const pairs = await client.getAll({ prefix: "sorted/" }, options).toArray();
+    assert.deepEqual(
+      pairs.map(({ key }) => key),
+      expected,
+    );
+    const { results } = await client.transaction({ do: [op.getAll({ prefix: "sorted/" }, options)] });
+    assert.deepEqual(results[0]?.pairs, pairs);
+  }
+}
+
+async function expireKey(client: Client): Promise<void> {
+  const { revision } = await client.put("expiring", "", { ttlSeconds: 3 });
+  await using watch = client.watch("expiring", { fromRevision: revision + 1 });
+  assert.equal((await watch.next()).value.type, "delete");
+}
+
+/** The other scenarios must not notice the namespace, nor leave it. */
+async function useNamespace(client: Client): Promise<void> {
+  await client.put("app0", "the first key after the namespace");
+  const before = await client.getAll({ prefix: "" }, { keysOnly: true }).toArray();
+  const endpoints = (await client.members.list())[0]!.clientUrls;
+  await using inner = new Client({ endpoints, namespace: "app/", timeoutMs: 60_000 });
+  for (const scenario of [
+    useKeyValues,
+    makeTransactions,
+    watchTransactions,
+    holdLeases,
+    useLocks,
+    elect,
+    copyResults,
+  ]) {
+    await scenario(inner);
+  }
+  await inner.lock("job", async (_, { key }) => assert.ok(await client.get(`app/${key}`)));
+  await inner.delete({ prefix: "" });
+  assert.deepEqual(await client.getAll({ prefix: "" }, { keysOnly: true }).toArray(), before);
+}
+
 for (const kind of ["upstream", "appliance"] as const) {
   test(`all calls against the server "${kind}"`, async (t) => {
     const client = await startClient(t, kind);
     if (client === undefined) return;
+    const warnings = t.mock.method(process, "emitWarning");
     await t.test("key-values", () => useKeyValues(client));
     await t.test("ranges are read in pages at one revision", () => readRanges(client));
     await t.test("transactions", () => makeTransactions(client));
@@ -217,7 +282,15 @@ for (const kind of ["upstream", "appliance"] as const) {
     await t.test("leases", () => holdLeases(client));
     await t.test("locks", () => useLocks(client));
     await t.test("elections", () => elect(client));
+    await t.test("results can be copied and printed", () => copyResults(client));
+    await t.test("sorting", () => sortRanges(client));
+    await t.test("a key expires", () => expireKey(client));
+    await t.test("a namespace", () => useNamespace(client));
     await t.test("members, maintenance, users and roles", () => administer(client));
+    assert.deepEqual(
+      warnings.mock.calls.map((call) => call.arguments[0]),
+      [],
+    );
   });
 }
 
@@ -247,6 +320,34 @@ test("bad input is rejected before anything is sent", async () => {
   await assert.rejects(client.put("a", "", { lease: "x" }), /Cannot use "x" as a lease/);
   await assert.rejects(client.lease({ ttlSeconds: 0.5 }), /expected a whole number of seconds/);
   await assert.rejects(client.lock(""), /Invalid lock name ""; expected a non-empty string/);
-  assert.throws(() => new Client({ endpoints: [] }), /no endpoint/);
+  await assert.rejects(client.transaction({ success: [op.put("a", "")] } as never), /"success" in a transaction/);
+  assert.throws(() => op.transaction({ iff: [] } as never), /expected if, do, else/);
+  await assert.rejects(client.delete({ from: "a", end: "b" } as never), /"end" in a key range/);
+  assert.throws(() => client.getAll({ prefix: "" }, { order: "desc" as never }), /expected ascending, descending/);
+  await assert.rejects(client.put("a", "", { lease: "1", ttlSeconds: 5 }), /mutually exclusive/);
+  await assert.rejects(client.register("a", "", { ttlSeconds: 0 }), /Invalid lease TTL 0/);
+  for (const options of [undefined, "a:1", { hosts: "a:1" }, { endpoints: [] }, { endpoints: [undefined] }]) {
+    assert.throws(() => new Client(options as never), /no endpoints; expected/);
+  }
   await client.close();
+});
+
+test("every kind of call warns of an unknown option once, and honours its timeout", async (t) => {
+  const warnings = t.mock.method(process, "emitWarning", () => {});
+  await using client = new Client({ endpoints: await freeAddress(), timeoutMs: 1, auth: {} } as never);
+  const calls: Record<string, (options: object) => Promise<unknown>> = {
+    get: (options) => client.get("a", options),
+    getAll: (options) => client.getAll({ prefix: "" }, options).toArray(),
+    put: (options) => client.put("a", "", { ...options, ttlSeconds: 5 }),
+    lease: (options) => client.lease(options),
+    tryLock: (options) => client.tryLock("a", options),
+    leader: (options) => client.election("a").leader(options),
+    register: (options) => client.register("a", "", { ...options, timeoutMs: 1 }),
+    add: (options) => client.members.add([], options),
+  };
+  for (const [name, call] of [...Object.entries(calls), ...Object.entries(calls)]) {
+    await assert.rejects(call({ [name]: true }), { code: "TIMEOUT" });
+  }
+  const named = warnings.mock.calls.map((call) => /^Unknown field "(\w+)"/.exec(String(call.arguments[0]))?.[1]);
+  assert.deepEqual(named, ["auth", ...Object.keys(calls)]);
 });

@@ -2,6 +2,7 @@
 // issues 31, 72 and 78), and leases that are lost silently, or reported much later (issues 13, 57 and 110).
 // @mixed-versions
 import assert from "node:assert/strict";
+import { EventEmitter, on } from "node:events";
 import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { Client } from "../../../src/client/library/index.ts";
@@ -51,6 +52,76 @@ for (const kind of ["upstream", "appliance"] as const) {
     await direct.put("k/c", "3");
     assert.deepEqual((await take(changes, 1)).map(formatEvent), ["put k/c 3"]);
     assert.deepEqual((await take(mirror, 1)).map(formatEvent), ["put k/c 3"]);
+  });
+
+  test(`waiters and observers outlast a compaction and a restart, against the server "${kind}"`, async (t) => {
+    if (isMissing(t)) return;
+    const { member, direct } = await startFixture(t, kind);
+    const standby = connect(t, member.endpoint);
+    const long = { ttlSeconds: 600 };
+    const owned = [await direct.lock("q/lock", long), await direct.election("q/vote").campaign("a", long)];
+    const queues = direct.watch({ prefix: "q/" });
+    await queues.ready();
+    const waits = Promise.all([standby.lock("q/lock", long), standby.election("q/vote").campaign("b", long)]);
+    const leaders = standby.election("q/vote").observe();
+    assert.equal((await leaders.next()).value.value, "a");
+    const nextLeader = leaders.next();
+    const places = await take(queues, 2);
+    for (let write = 0; write < 10; write++) await standby.put("other", "");
+    await direct.maintenance.compact((await direct.put("other", "")).revision);
+    await member.kill();
+    member.restart();
+    await standby.watch("other").ready();
+    assert.ok(owned.every(({ lost }) => !lost.aborted));
+    await direct.close();
+    assert.deepEqual(
+      (await waits).map(({ revision }) => revision).sort(),
+      places.map(({ revision }) => revision).sort(),
+    );
+    assert.equal((await nextLeader).value.value, "b");
+    await standby.close();
+  });
+
+  test(`a registered key returns after an outage and a delete, against the server "${kind}"`, async (t) => {
+    if (isMissing(t)) return;
+    const { member, direct } = await startFixture(t, kind);
+    const emitter = new EventEmitter();
+    const changes = on(emitter, "change");
+    const expect = async (change: string) => assert.deepEqual((await changes.next()).value, [change]);
+    const reports = {
+      onRegistered: () => emitter.emit("change", "registered"),
+      onLost: () => emitter.emit("change", "lost"),
+    };
+    const service = connect(t, member.endpoint);
+    await service.register("web", "old", { ttlSeconds: 6, ...reports });
+    await expect("registered");
+    await member.kill();
+    await expect("lost");
+    member.restart();
+    await expect("registered");
+    const successor = await direct.register("web", "new");
+    assert.equal((await service.get("web"))?.value, "new");
+    await successor.close();
+    await expect("lost");
+    await expect("registered");
+    assert.equal((await direct.get("web"))?.value, "old");
+    await service.close();
+    assert.equal(await direct.get("web"), undefined);
+    await assert.rejects(direct.register("", ""), { code: "INVALID_ARGUMENT" });
+  });
+
+  test(`a local copy follows a cluster that was replaced, against the server "${kind}"`, async (t) => {
+    if (isMissing(t)) return;
+    const [before, after] = [await startFixture(t, kind), await startFixture(t, kind)];
+    const proxy = await CuttingProxy.start(t, before.member.endpoint);
+    await after.direct.put("k", "restored");
+    const copy = connect(t, proxy.endpoint).watch("k", { withCurrent: true });
+    await copy.ready();
+    await before.direct.put("k", "undone");
+    assert.deepEqual((await take(copy, 2)).map(formatEvent), ["synced", "put k undone"]);
+    proxy.target = after.member.endpoint;
+    proxy.cut();
+    assert.deepEqual((await take(copy, 3)).map(formatEvent), ["compacted", "put k restored", "synced"]);
   });
 }
 

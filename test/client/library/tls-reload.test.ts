@@ -1,10 +1,11 @@
 // Certificates that are replaced while a program runs: it uses them for its next connection.
 import assert from "node:assert/strict";
-import { copyFile } from "node:fs/promises";
+import { copyFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/core/index.ts";
 import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { Client as LibraryClient } from "../../../src/client/library/index.ts";
 import { LightClient } from "../../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -50,4 +51,13 @@ test("both clients read certificates again for the next connection", async (t) =
     await place(right);
     assert.deepEqual((await read()).kvs, []);
   }
+  await t.test("the library also takes them from memory", async () => {
+    const tls = { ca: await readFile(caFile!, "utf8"), cert: await readFile(certFile!), key: await readFile(keyFile!) };
+    const connect = (changes = {}) => new LibraryClient({ endpoints: server.endpoint, tls: { ...tls, ...changes } });
+    await using client = connect();
+    assert.equal(await client.get("a", { timeoutMs: 60_000 }), undefined);
+    assert.throws(() => connect({ ca: caFile }), /Cannot use tls.ca: /);
+    assert.throws(() => connect({ keyFile }), /both tls.key and tls.keyFile/);
+    assert.throws(() => connect({ cert: undefined }), /must both be present\[key: tls.key, cert: \]/);
+  });
 });

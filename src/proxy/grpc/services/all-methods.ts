@@ -1,11 +1,11 @@
 import type { ClientDeps } from "../../../client/light/index.ts";
+import type { Namespace } from "../../../client/namespace/index.ts";
+import { conversionsTo } from "../../../client/namespace/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
 import { type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { conversionsTo } from "../namespace/conversions.ts";
-import type { Namespace } from "../namespace/namespace.ts";
 import { WatchHubs } from "../watch/watch-hubs.ts";
 import { converting, forwarded, passed, relayed } from "./forwarding.ts";
 import { KeyValue } from "./key-value.ts";

@@ -1,4 +1,6 @@
 // Calls that are forwarded without decoding.
+
+import type { Conversion } from "../../../client/namespace/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 import {
   LargeMessage,
@@ -15,7 +17,6 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { buildCallOptions } from "../cluster/credentials.ts";
 import { responseCopies } from "../cluster/receive.ts";
 import { proxyLimits } from "../limits.ts";
-import type { Conversion } from "../namespace/conversions.ts";
 import type { MethodLog } from "./message-log.ts";
 
 /** Handles an encoded request and returns an encoded response. @throws {StatusError} */

@@ -1,9 +1,10 @@
 // --experimental-leasing-prefix: proxies with this prefix own keys and serve reads of them locally. A write first
 // revokes the ownership of its keys.
+
+import { Namespace } from "../../../client/namespace/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
-import { Namespace } from "../namespace/namespace.ts";
 import type { Forward } from "./forwarding.ts";
 import { tryDecode } from "./key-value.ts";
 import { type OwnedKeys, revocation } from "./owned-keys.ts";

@@ -1,10 +1,11 @@
 // The proxies in front of a cluster. Their clients see them as the members.
+
+import type { Namespace } from "../../../client/namespace/index.ts";
 import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
 import { type ServerMethod, unary } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { OwnCalls } from "../cluster/own-calls.ts";
 import { proxyLimits } from "../limits.ts";
-import type { Namespace } from "../namespace/namespace.ts";
 import type { Forward } from "./forwarding.ts";
 
 const { Range, Put } = services["etcdserverpb.KV"];

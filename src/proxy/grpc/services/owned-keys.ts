@@ -2,13 +2,14 @@
 // owns key k if it has created the ownership key <prefix>k with its lease. Nobody else writes k then, so the owner can
 // serve reads locally. A writer puts REVOKE into <prefix>k, and waits until the owner deletes that key or its lease
 // expires.
+
+import { Namespace } from "../../../client/namespace/index.ts";
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
 import { buildCallOptions, parseCaller } from "../cluster/credentials.ts";
 import { receiveWhole } from "../cluster/receive.ts";
 import { proxyLimits } from "../limits.ts";
-import { Namespace } from "../namespace/namespace.ts";
 import type { Forward } from "./forwarding.ts";
 
 const { Range, Txn } = services["etcdserverpb.KV"];

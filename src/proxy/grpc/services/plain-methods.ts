@@ -1,10 +1,10 @@
+import { Namespace } from "../../../client/namespace/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import { createClientDeps } from "../cluster/client-deps.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { buildCallOptions } from "../cluster/credentials.ts";
-import { Namespace } from "../namespace/namespace.ts";
 import { WatchHubs } from "../watch/watch-hubs.ts";
 import { servedMethods } from "./all-methods.ts";
 import { type Forward, forwarded, relayed } from "./forwarding.ts";

@@ -1,8 +1,8 @@
+import type { Namespace } from "../../../client/namespace/index.ts";
 import { type ServerMethod, streaming } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { parseCaller } from "../cluster/credentials.ts";
-import type { Namespace } from "../namespace/namespace.ts";
 import { ClientWatches } from "../watch/client-watches.ts";
 import type { WatchHubs } from "../watch/watch-hubs.ts";
 import { encoded } from "./forwarding.ts";

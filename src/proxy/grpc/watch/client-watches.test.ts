@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { PassThrough } from "node:stream";
 import { test } from "node:test";
+import { Namespace } from "../../../client/namespace/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { etcdserverpb, mvccpb } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
-import { Namespace } from "../namespace/namespace.ts";
 import { ClientWatches } from "./client-watches.ts";
 import { type HubDeps, WatchHub } from "./watch-hub.ts";
 

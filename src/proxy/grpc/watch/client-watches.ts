@@ -1,8 +1,8 @@
+import type { Namespace } from "../../../client/namespace/index.ts";
 import { etcdErrors, type Reservation } from "../../../platform/base/index.ts";
 import { type BidiCall, StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
-import type { Namespace } from "../namespace/namespace.ts";
 import type { ClusterWatch, WatchedRange, Watcher } from "./cluster-watch.ts";
 import { type Delivery, encodeWatchId, noWatchId } from "./delivery.ts";
 import type { WatchHub } from "./watch-hub.ts";

@@ -1,6 +1,6 @@
+import type { Namespace } from "../../../client/namespace/index.ts";
 import type { mvccpb } from "../../../wire/protobuf/index.ts";
 import type { Caller } from "../cluster/credentials.ts";
-import type { Namespace } from "../namespace/namespace.ts";
 import { type HubDeps, WatchHub } from "./watch-hub.ts";
 
 type Event = mvccpb.Event;

@@ -1,3 +1,5 @@
+import { prefixEnd } from "../../platform/base/index.ts";
+
 /** Marks a range that has no end. */
 const openEnd = Buffer.from([0]);
 
@@ -12,9 +14,9 @@ export class Namespace {
   /** The first key that sorts after all keys with the prefix. */
   readonly #end: Buffer;
 
-  constructor(prefix: string) {
+  constructor(prefix: string | Uint8Array) {
     this.#prefix = Buffer.from(prefix);
-    this.#end = findRangeEnd(this.#prefix);
+    this.#end = prefixEnd(this.#prefix);
   }
 
   get isWhole(): boolean {
@@ -49,12 +51,4 @@ export class Namespace {
   shown(key: Buffer): Buffer {
     return key.subarray(this.#prefix.length);
   }
-}
-
-function findRangeEnd(prefix: Buffer): Buffer {
-  const last = prefix.findLastIndex((byte) => byte < 0xff);
-  if (last < 0) return openEnd;
-  const end = Buffer.from(prefix.subarray(0, last + 1));
-  end[last]! += 1;
-  return end;
 }

@@ -1,11 +1,11 @@
-// How requests and responses change on their way through a proxy with a namespace.
+// How requests and responses change in a namespace.
 import {
   type etcdserverpb,
   type MethodDescriptor,
   type mvccpb,
   services,
   type v3electionpb,
-} from "../../../wire/protobuf/index.ts";
+} from "../../wire/protobuf/index.ts";
 import type { Namespace } from "./namespace.ts";
 
 type RequestOp = etcdserverpb.RequestOp;
@@ -18,6 +18,9 @@ type KeyValue = mvccpb.KeyValue;
 export interface Conversion {
   readonly request: (bytes: Buffer) => Buffer;
   readonly response: (bytes: Buffer) => Buffer;
+  /** The same for decoded messages, which must be of that method. */
+  readonly toCluster: <Request>(message: Request) => Request;
+  readonly toClient: <Response>(message: Response) => Response;
 }
 
 /** Conversions by method path. Other methods need none. */
@@ -142,13 +145,15 @@ function entry<Request, Response>(
   { path, request, response }: MethodDescriptor<Request, Response>,
   change: { readonly request?: (message: Request) => Request; readonly response?: (message: Response) => Response },
 ): [string, Conversion] {
-  const same = (bytes: Buffer): Buffer => bytes;
+  const same = <T>(value: T): T => value;
   const { request: toCluster, response: toClient } = change;
   return [
     path,
     {
       request: toCluster ? (bytes) => request.encode(toCluster(request.decode(bytes))) : same,
       response: toClient ? (bytes) => response.encode(toClient(response.decode(bytes))) : same,
+      toCluster: (toCluster ?? same) as Conversion["toCluster"],
+      toClient: (toClient ?? same) as Conversion["toClient"],
     },
   ];
 }
