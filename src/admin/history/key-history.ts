@@ -13,6 +13,7 @@ const { RangeRequest } = etcdserverpb;
  * 100 ms.
  */
 const catchUpMs = 200;
+const checkMs = 1_000;
 
 export interface KeyChange extends Change {
   /** Size of the value. */
@@ -34,12 +35,12 @@ export async function readKeyHistory({ client, options }: OpenClient, key: Buffe
   const now = await at(0);
   const end = { revision: now.revision, last: now.kv?.modRevision };
   try {
-    return await changesFrom(client, { key, startRevision: 1 }, end);
+    return await changesFrom({ client, options }, { key, startRevision: 1 }, end);
   } catch (error) {
     const compacted = error instanceof WatchCanceled ? error.response.compactRevision : 0;
     if (compacted === 0) throw error;
     const { kv } = await at(compacted);
-    const later = await changesFrom(client, { key, startRevision: compacted }, end);
+    const later = await changesFrom({ client, options }, { key, startRevision: compacted }, end);
     const isListed = kv === undefined || kv.modRevision >= compacted;
     return isListed ? later : [toKeyChange(kv, "PUT"), ...later];
   }
@@ -52,7 +53,7 @@ export async function findLastDelete({ client, options }: OpenClient, range: Key
   for (let startRevision = 1; ; ) {
     try {
       let last: number | undefined;
-      for await (const { revision } of watchChanges(client, { ...range, startRevision, noPut: true }, end))
+      for await (const { revision } of watchChanges({ client, options }, { ...range, startRevision, noPut: true }, end))
         last = revision;
       return last;
     } catch (error) {
@@ -72,11 +73,37 @@ interface End {
 
 type WatchedRange = Parameters<Client["watch"]>[0] & { readonly startRevision: number };
 
-function changesFrom(client: Client, range: WatchedRange, end: End): Promise<KeyChange[]> {
-  return Array.fromAsync(watchChanges(client, range, end));
+function changesFrom(open: OpenClient, range: WatchedRange, end: End): Promise<KeyChange[]> {
+  return Array.fromAsync(watchChanges(open, range, end));
 }
 
-async function* watchChanges(client: Client, range: WatchedRange, end: End): AsyncGenerator<KeyChange> {
+/**
+ * A watch waits through any outage, and may be silent for long while it scans the history. So the timeout applies to
+ * reads beside it.
+ */
+async function* watchChanges(
+  { client, options }: OpenClient,
+  range: WatchedRange,
+  end: End,
+): AsyncGenerator<KeyChange> {
+  const over = new AbortController();
+  const signal = AbortSignal.any([over.signal, options.signal ?? over.signal]);
+  const checkCluster = async (): Promise<never> => {
+    for (;;) {
+      await pause(checkMs, undefined, { signal });
+      await client.unary(Range, RangeRequest.create({ key: range.key, countOnly: true }), { ...options, signal });
+    }
+  };
+  checkCluster().catch((error: unknown) => over.abort(error));
+  try {
+    yield* watchUntilEnd(client, { ...range, signal }, end);
+    signal.throwIfAborted();
+  } finally {
+    over.abort();
+  }
+}
+
+async function* watchUntilEnd(client: Client, range: WatchedRange, end: End): AsyncGenerator<KeyChange> {
   if ((end.last ?? end.revision) < range.startRevision) return;
   let quietResponses = 0;
   if (end.last === undefined) client.requestProgress();

@@ -1,6 +1,10 @@
 // Common behaviour of both clients, with a server scripted by the test.
 import assert from "node:assert/strict";
+import dns from "node:dns/promises";
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import type { TestContext } from "node:test";
@@ -452,3 +456,30 @@ testEachCaller(
     assert.equal(healthy.callsOf(Put.path).length, 0);
   },
 );
+
+testEachCaller("the window lets a distant server send at 1 Gbit/s", async (t, make) => {
+  const server = createServer().listen(0, "127.0.0.1");
+  t.after(() => void server.close());
+  await once(server, "listening");
+  make({ endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`] })
+    .unary(Range, get)
+    .catch(() => {});
+  const [stream] = await once(server, "stream");
+  const { session } = stream.on("error", () => {});
+  const bytesIn100Ms = 12_500_000;
+  assert.ok(session.remoteSettings.initialWindowSize >= bytesIn100Ms);
+  assert.ok(session.state.remoteWindowSize >= bytesIn100Ms);
+});
+
+testEachCaller("redials share a lookup that takes longer than the dial timeout", async (t, make) => {
+  const server = await FakeServer.start(t, [answersGets]);
+  const addresses = Promise.withResolvers();
+  const lookup = t.mock.method(dns, "lookup", () => addresses.promise);
+  const deps = new ManualDeps();
+  const call = make({ endpoints: [server.endpoint.replace("127.0.0.1", "localhost")], deps }).unary(Range, get);
+  await deps.yield();
+  await deps.advance(9_000);
+  assert.equal(lookup.mock.callCount(), 1);
+  addresses.resolve([{ address: "127.0.0.1", family: 4 }]);
+  assert.equal((await call).count, 7);
+});

@@ -1,5 +1,5 @@
 import type { ClientDuplexStream, ClientReadableStream } from "@grpc/grpc-js";
-import type { ClientError } from "../light/index.ts";
+import { ClientError, Status } from "../light/index.ts";
 import { fromServiceError, isServiceError } from "./grpc-error.ts";
 
 /** A call with many responses. */
@@ -41,7 +41,11 @@ export class ResponseStream<Response> {
   }
 
   #translated(error: unknown): ClientError | undefined {
-    return isServiceError(error) ? fromServiceError(error, this.#endpoint) : undefined;
+    if (!isServiceError(error)) return undefined;
+    // The library reports a reset by the other side in these words, and also some lost connections.
+    if (error.details !== "Call cancelled") return fromServiceError(error, this.#endpoint);
+    const message = "stream terminated by RST_STREAM with error code: CANCEL";
+    return new ClientError({ code: Status.unavailable, message, endpoint: this.#endpoint, cause: error });
   }
 }
 

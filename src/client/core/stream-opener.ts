@@ -117,9 +117,15 @@ export class StreamOpener {
   ): Promise<Response> {
     const open = this.#streams.get(stream);
     if (open === undefined) throw closedError();
-    const token = this.#caller.tokens.current ?? "";
+    const { tokens } = this.#caller;
+    const token = await tokens.logInWithin(limit);
     const metadata: Metadata = token === "" ? [] : [["token", token]];
-    return response.decode(await open.connection.send({ path, message: Buffer.alloc(0), metadata }, limit));
+    try {
+      return response.decode(await open.connection.send({ path, message: Buffer.alloc(0), metadata }, limit));
+    } catch (error) {
+      if (error instanceof ClientError) tokens.rejected(token, error);
+      throw error;
+    }
   }
 
   /** Abandons all streams to this server. */

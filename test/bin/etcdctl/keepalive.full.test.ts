@@ -1,11 +1,14 @@
 // --keepalive-time and --keepalive-timeout of both etcdctl: a silent server, as behind a firewall that has dropped the
 // connection, is replaced with another connection. Go's gRPC never pings more often than every 10 s.
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { Conversation } from "../../support/command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { slowLink } from "../../support/slow-link.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
@@ -60,4 +63,16 @@ test("for a lease that they cannot renew, both etcdctl only report that it is go
   const stdout = "lease 0000000000000001 expired or revoked.\n";
   assert.deepEqual(upstream, { stdout, stderr: "", exit: 0 });
   assert.deepEqual(appliance, upstream);
+});
+
+test("a snapshot over a slow link continues while the ACK of a ping waits behind it", async (t) => {
+  const server = await TestServer.start("appliance");
+  t.after(() => server.stop());
+  for (const key of ["a", "b", "c", "d"]) {
+    await etcdctlOf.appliance(["--endpoints", server.endpoint, "put", key], { stdin: key.repeat(1_000_000) });
+  }
+  const link = await slowLink(t, server.endpoint, { megabitsPerSecond: 2, delayMs: 10 });
+  const save = ["snapshot", "save", join(await temporaryDirectory(t), "db")];
+  const { exit, stderr } = await etcdctlOf.appliance(["--endpoints", link, "--keepalive-timeout=1s", ...save]);
+  assert.equal(exit, 0, stderr);
 });

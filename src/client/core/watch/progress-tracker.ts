@@ -1,6 +1,6 @@
 // A quiet watch would resume at the revision of its last event, which is compacted sooner or later. It would then fail
 // after a failover although it has missed nothing. Regular progress requests move its position forward.
-import type { CallLimit } from "../../policy/index.ts";
+import { backoffMs, type CallLimit, ClientError, isOutage, isStaleToken, policyLimits } from "../../policy/index.ts";
 import { streamLimits } from "../limits.ts";
 import type { WatchStream } from "./watch-stream.ts";
 import type { WatchSubscription } from "./watch-subscription.ts";
@@ -9,6 +9,18 @@ import type { WatchSubscription } from "./watch-subscription.ts";
 function hasOrderedProgress(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   return major > 3 || (major === 3 && (minor > 5 || (minor === 5 && patch >= 13)));
+}
+
+async function fetchWithRetries(limit: CallLimit, fetchVersion: () => Promise<string>): Promise<string> {
+  for (let failures = 1; ; failures++) {
+    try {
+      return await fetchVersion();
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      if (!isOutage(error) && !(isStaleToken(error.message) && failures <= policyLimits.loginsMax)) throw error;
+      await limit.pause(backoffMs(failures, limit.deps.fraction()));
+    }
+  }
 }
 
 /** The progress requests of one stream. */
@@ -33,13 +45,17 @@ export class ProgressTracker {
   async run(limit: CallLimit, fetchVersion: () => Promise<string>): Promise<void> {
     const { progressMs, progressMsMax } = streamLimits;
     await limit.pause(progressMs);
-    this.#isOrdered = hasOrderedProgress(await fetchVersion());
+    this.#isOrdered = hasOrderedProgress(await fetchWithRetries(limit, fetchVersion));
     for (let pauseMs: number = progressMs; this.#isOrdered; ) {
       const responses = this.#responses;
       if (this.#stream.active.size > 0) this.#request();
       await limit.pause(pauseMs);
       pauseMs = this.#responses > responses ? progressMs : Math.min(2 * pauseMs, progressMsMax);
     }
+  }
+
+  get isAwaited(): boolean {
+    return this.#wanted > 0;
   }
 
   confirmed(watch: WatchSubscription): void {

@@ -140,10 +140,14 @@ test("a progress notification moves the position of a watch; the response to a r
   assert.equal((await (await watches.next()).creation()).startRevision, 26n);
 });
 
-test("a progress request waits until there is a watch", async (t) => {
+test("a progress request waits until there is a watch, and is repeated if its stream breaks", async (t) => {
   const { client, watches } = await setUp(t);
   const responses = client.watch(key);
   client.requestProgress();
+  const broken = await watches.next();
+  await broken.create(0, 10);
+  await broken.request();
+  broken.fail(Status.unavailable, "gone");
   const stream = await watches.next();
   await stream.create(0, 10);
   assert.ok((await stream.request()).progressRequest);

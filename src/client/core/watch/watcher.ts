@@ -97,7 +97,10 @@ export class Watcher {
     } finally {
       limit.end(closedError());
       open.close();
-      if (this.#open === open) this.#open = undefined;
+      if (this.#open === open) {
+        this.#open = undefined;
+        this.#isProgressDue ||= open.progress.isAwaited;
+      }
     }
   }
 
