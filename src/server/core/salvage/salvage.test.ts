@@ -218,3 +218,9 @@ test("the segments alone give every key, as uncertain", async () => {
   assert.partialDeepStrictEqual(found.values, values);
   assert.deepEqual([found.uncertainKeys.length, found.auth], [found.keys, "lost"]);
 });
+
+test("a received database is found without its pointer and without the WAL", async () => {
+  const disk = await writeMember([{ put: put("a", "1") }], { isReceived: true });
+  for (const [path] of [[`${dirs.store}/IN-USE`], ...disk.walk(dirs.wal)]) await disk.remove(path);
+  assert.deepEqual((await run(disk)).values, { a: "1" });
+});

@@ -43,8 +43,16 @@ export async function readRemains(disk: Disk, dir: string): Promise<DatabaseRema
     return [{ ...emptyDatabase, inexact: new Set(levelBuckets), damage: [`${dir} is missing`] }];
   const pointers = new DatabasePointers(disk, dir);
   const inUse = await pointers.findInUse().catch(ignoreDamage);
-  const paths =
-    inUse === undefined ? [dir, ...(await pointers.listNumbered())] : [inUse, await pointers.findPrepared()];
+  if (inUse !== undefined) {
+    const found = await readStates(disk, [inUse, await pointers.findPrepared()]);
+    // A missing pointer selects the first database, which may be an empty one that was replaced.
+    if (inUse !== dir || found[0]!.position.index + found[0]!.segments.length > 0) return found;
+  }
+  const all = await readStates(disk, [dir, ...(await pointers.listNumbered())]);
+  return all.sort((a, b) => b.position.index - a.position.index || b.segments.length - a.segments.length);
+}
+
+async function readStates(disk: Disk, paths: readonly (string | undefined)[]): Promise<DatabaseRemains[]> {
   const found: DatabaseRemains[] = [];
   for (const path of paths.filter((path) => path !== undefined)) {
     const latest = await readState(disk, { path, skipsDamage: true });
@@ -53,8 +61,7 @@ export async function readRemains(disk: Disk, dir: string): Promise<DatabaseRema
       latest.inexact.size > 0 && (await readState(disk, { path, skipsDamage: false }).catch(ignoreDamage));
     found.push(latest, ...(earlier ? [earlier] : []));
   }
-  if (inUse !== undefined) return found;
-  return found.sort((a, b) => b.position.index - a.position.index || b.segments.length - a.segments.length);
+  return found;
 }
 
 function ignoreDamage(error: unknown): undefined {
