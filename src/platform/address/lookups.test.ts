@@ -48,6 +48,7 @@ test("the last address is used only while the resolver is slow or unreachable", 
   assert.equal(await dial((query) => query.respond("127.0.0.1")), "127.0.0.1");
   assert.equal(await dial((query) => query.respond("127.0.0.2")), "127.0.0.2");
   assert.equal(await dial(() => t.mock.timers.tick(500)), "127.0.0.2");
+  assert.equal(await dial(() => {}), "127.0.0.2");
   queries.at(-1)!.respond("127.0.0.3");
   await settle();
   assert.equal(await dial((query) => query.fail("EAI_AGAIN")), "127.0.0.3");

@@ -56,14 +56,20 @@ export function createRememberingLookup(): LookupFunction {
       return known.get(host) ?? Promise.reject(error);
     }
   };
-  return toLookupFunction(
-    (host) =>
-      new Promise((resolve, reject) => {
-        const last = known.get(host);
-        const timer = last && setTimeout(resolve, staleAfterMs, last);
-        refresh(host)
-          .then(resolve, reject)
-          .finally(() => clearTimeout(timer));
-      }),
-  );
+  // Once a lookup is late, further dials get the last addresses at once.
+  const pending = new Map<string, Promise<LookupAddress[]>>();
+  const begin = (host: string): Promise<LookupAddress[]> =>
+    new Promise((resolve, reject) => {
+      const last = known.get(host);
+      const timer = last && setTimeout(resolve, staleAfterMs, last);
+      const end = (): void => {
+        clearTimeout(timer);
+        pending.delete(host);
+      };
+      refresh(host).finally(end).then(resolve, reject);
+    });
+  return toLookupFunction((host) => {
+    if (!pending.has(host)) pending.set(host, begin(host));
+    return pending.get(host)!;
+  });
 }

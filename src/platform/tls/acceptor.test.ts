@@ -75,11 +75,14 @@ test("if names are configured, only these are accepted", async (t) => {
 
 test("a peer's source IP must match a SAN in its certificate", async (t) => {
   const names = {
-    addressesOf: async (name: string) => (name === "here.test" ? ["127.0.0.1"] : ["10.0.0.9"]),
+    addressesOf: async (name: string) => {
+      if (name === "silent.test") await new Promise(() => {});
+      return name === "here.test" ? ["127.0.0.1"] : ["10.0.0.9"];
+    },
     namesOf: () => ["short", "m1.cluster.test."],
   };
   const { testCa, log, as } = await guarded(t, { names, side: "peer" });
-  for (const hosts of [["127.0.0.1"], ["here.test"], ["*.cluster.test"], ["*.test"], []]) {
+  for (const hosts of [["127.0.0.1"], ["silent.test", "here.test"], ["*.cluster.test"], ["*.test"], []]) {
     const name = `member ${hosts}`.replaceAll("*", "any");
     assert.equal(await as(await testCa.issue(name, { hosts })), "hello", name);
   }

@@ -55,8 +55,10 @@ async function isAddressOf(
   { dns, names }: { readonly dns: readonly string[]; readonly names: NameService },
 ): Promise<boolean> {
   const plain = dns.filter((name) => !name.startsWith("*."));
-  const found = await Promise.all(plain.map((name) => names.addressesOf(name).catch((): readonly string[] => [])));
-  if (found.some((addresses) => addresses.includes(address))) return true;
+  // The first match decides. A certificate that all members share has the names of lost ones too, which may not
+  // resolve.
+  const matches = plain.map(async (name) => (await names.addressesOf(name)).includes(address) || Promise.reject());
+  if (await Promise.any(matches).catch(() => false)) return true;
   for await (const name of names.namesOf(address)) if (isNameOf(name, certificate, dns)) return true;
   return false;
 }
