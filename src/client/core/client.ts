@@ -8,6 +8,7 @@ import {
   ClientError,
   type ClientOptions,
   closedError,
+  findEndpointProxy,
   resolveClientSettings,
   type UnaryCaller,
 } from "../light/index.ts";
@@ -49,6 +50,8 @@ export class Client implements UnaryCaller {
   /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
   constructor(options: ClientOptions) {
     const settings = resolveClientSettings(options);
+    // An invalid proxy URL in the environment is reported now, not as a failure of every dial.
+    for (const endpoint of settings.endpoints) findEndpointProxy(endpoint);
     this.#deps = settings.deps;
     this.#caller = new Caller(settings, GrpcConnection.dial);
     this.endpoints = this.#caller.endpoints;

@@ -1,10 +1,11 @@
-import type { Codec, MethodDescriptor } from "../../wire/protobuf/index.ts";
+import { type Codec, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import {
   type Caller,
   CallLimit,
   type CallOptions,
   type ClientDeps,
   ClientError,
+  clientLimits,
   closedError,
   type Metadata,
   Status,
@@ -12,6 +13,8 @@ import {
 import type { ConnectionUse } from "../policy/index.ts";
 import { ClientStream, ResponseStream } from "./client-stream.ts";
 import { callOptions, type GrpcConnection, grpcMetadata } from "./grpc-connection.ts";
+
+const { Check } = services["grpc.health.v1.Health"];
 
 /** The part of a method's description that a stream needs. */
 export interface StreamMethod<Request, Response> {
@@ -82,6 +85,11 @@ export class StreamOpener {
     const limit = new CallLimit(this.#deps, options);
     let stream: ResponseStream<Response> | undefined;
     limit.onEnd(() => stream?.cancel());
+    // A slow reader may have a whole window left when the server has finished. The server then sees pings without a
+    // call, and would disconnect, which discards the unread responses. Any response resets its count of such pings.
+    const excusePings = setInterval(() => {
+      if (stream !== undefined) this.callBeside(stream, Check, limit).catch(() => {});
+    }, clientLimits.keepaliveTimeMsMin).unref();
     try {
       const begun = await this.#caller.call(method.path, options, async (connection, metadata) => {
         stream = this.#openResponses(method, { request, reached: { connection, metadata }, limit });
@@ -94,7 +102,8 @@ export class StreamOpener {
       }
       if (limit.error !== undefined) throw limit.error;
     } finally {
-      limit.release();
+      clearInterval(excusePings);
+      limit.end(closedError());
       stream?.cancel();
     }
   }

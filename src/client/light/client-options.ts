@@ -141,8 +141,13 @@ export function resolveClientSettings(options: ClientOptions): ClientSettings {
   };
 }
 
+/** Kept for redials, because loading the machine's CAs is slow. */
+const defaultTls = new WeakMap<Endpoint, TlsMaterial>();
+
 /** The TLS settings of a connection to `endpoint`; undefined for a plain one. */
 export function tlsFor(endpoint: Endpoint, tls: TlsMaterial | undefined): TlsMaterial | undefined {
   if (endpoint.tls === "never") return undefined;
-  return endpoint.tls === "always" ? (tls ?? readTlsFiles({})) : tls;
+  if (tls !== undefined || endpoint.tls === "optional") return tls;
+  if (!defaultTls.has(endpoint)) defaultTls.set(endpoint, readTlsFiles({}));
+  return defaultTls.get(endpoint);
 }

@@ -73,6 +73,6 @@ test("a snapshot over a slow link continues while the ACK of a ping waits behind
   }
   const link = await slowLink(t, server.endpoint, { megabitsPerSecond: 2, delayMs: 10 });
   const save = ["snapshot", "save", join(await temporaryDirectory(t), "db")];
-  const { exit, stderr } = await etcdctlOf.appliance(["--endpoints", link, "--keepalive-timeout=1s", ...save]);
+  const { exit, stderr } = await etcdctlOf.appliance(["--endpoints", link, "--keepalive-timeout=1s", ...save], { env });
   assert.equal(exit, 0, stderr);
 });
