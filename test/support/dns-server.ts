@@ -25,6 +25,10 @@ export interface Zone {
   readonly a: Readonly<Record<string, string>>;
   /** Further lines of resolv.conf. */
   readonly resolvConf?: string;
+  /** Where the server listens. @default this process's loopback address */
+  readonly serverAddress?: string;
+  /** How long the response for a name takes; Infinity if there is none. @default 0 */
+  delayMs?(name: string): number;
 }
 
 /** A name in DNS format: each label after its length, a zero at the end (RFC 1035 section 3.1). */
@@ -91,21 +95,27 @@ function answer(query: Buffer, { a, srv }: Zone): Buffer {
 
 /**
  * Starts programs that resolve names by the zone, after /etc/hosts, until the test ends. Needs root: the server uses
- * the DNS port at this process's own address, and the programs have their own file system, in which /etc/resolv.conf
- * names it.
+ * the DNS port, and the programs have their own file system, in which /etc/resolv.conf names it.
  *
  * @returns the start of a command line
  */
 export async function withDnsZone(t: TestContext, zone: Zone): Promise<readonly string[]> {
+  const { serverAddress = loopbackHost } = zone;
+  let isOpen = true;
   const socket: Socket = createSocket("udp4");
   socket.on("message", (query, { port, address }) => {
-    socket.send(answer(query, zone), port, address);
+    const delayMs = zone.delayMs?.(questionOf(query).name) ?? 0;
+    if (!Number.isFinite(delayMs)) return;
+    setTimeout(() => isOpen && socket.send(answer(query, zone), port, address), delayMs);
   });
-  socket.bind(dnsPort, loopbackHost);
+  socket.bind(dnsPort, serverAddress);
   await once(socket, "listening");
-  t.after(() => socket.close());
+  t.after(() => {
+    isOpen = false;
+    socket.close();
+  });
   const file = join(await temporaryDirectory(t), "resolv.conf");
-  await writeFile(file, `nameserver ${loopbackHost}\n${zone.resolvConf ?? ""}`);
+  await writeFile(file, `nameserver ${serverAddress}\n${zone.resolvConf ?? ""}`);
   const script = 'mount --bind "$1" /etc/resolv.conf && shift && exec "$@"';
   return ["unshare", "--mount", "sh", "-c", script, "sh", file];
 }

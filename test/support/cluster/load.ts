@@ -194,7 +194,7 @@ function isAcknowledgedWrite({ request, outcome }: OperationRecord): boolean {
 }
 
 /** The history as the last member returns it, with the times at which anybody first saw each revision. */
-function revisionsOf(watches: readonly WatchRecord[]): RevisionRecord[] {
+export function revisionsOf(watches: readonly WatchRecord[]): RevisionRecord[] {
   const firstSeenMs = new Map<number, number>();
   for (const { revision, seenMs } of watches.flatMap(({ events }) => events)) {
     firstSeenMs.set(revision, Math.min(seenMs, firstSeenMs.get(revision) ?? seenMs));
