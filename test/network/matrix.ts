@@ -1,0 +1,79 @@
+// Each network fault, on the leader and on a follower, with and without users: see docs/testing/network.md.
+// FAULTS=REGEXP selects rows by their names.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { testSeed } from "../../src/platform/base/testing/test-run.ts";
+import { buildGo } from "../support/build-go.ts";
+import { runsUpstream } from "../support/cluster/member.ts";
+import { requireNamespaces } from "../support/cluster/network/ip.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { requireUpstream } from "../support/upstream.ts";
+import { faults } from "./faults.ts";
+import { type ApplicationReport, type RowOptions, runRow } from "./row.ts";
+import { type Site, startSite } from "./site.ts";
+
+const selected = new RegExp(process.env.FAULTS ?? "");
+const stallMsMax = 5_000;
+
+/**
+ * Runs the rows as subtests of `t`, which should allow a concurrency of 2: the two sites mostly wait. `openRoutes` is
+ * called once for each site, and may start what the routes need, such as a proxy.
+ */
+export async function runMatrix(
+  t: TestContext,
+  openRoutes: (t: TestContext, site: Site) => Promise<RowOptions["listRoutes"]>,
+): Promise<void> {
+  if (!requireNamespaces(t) || requireUpstream(t, "go") === undefined) return;
+  t.diagnostic(`TEST_SEED=${testSeed}`);
+  const goDriver = join(await temporaryDirectory(t), "go-driver");
+  await buildGo(join(import.meta.dirname, "go-driver"), goDriver);
+  const runSite = async (hasUsers: boolean) => {
+    const users = hasUsers ? "with users" : "without users";
+    const rows = Object.entries(faults)
+      .flatMap(([name, fault]) =>
+        (["leader", "follower"] as const).map((role) => ({ name: `${name}, ${role}, ${users}`, fault, role })),
+      )
+      .filter(({ name }) => selected.test(name));
+    await t.test(users, { concurrency: 1, skip: rows.length === 0 }, async (t) => {
+      const site = await startSite(t, { hasUsers, goDriver });
+      const listRoutes = await openRoutes(t, site);
+      for (const row of rows) await t.test(row.name, (t) => checkRow(t, { site, ...row, listRoutes }));
+    });
+  };
+  await Promise.all([runSite(false), runSite(true)]);
+}
+
+async function checkRow(t: TestContext, { site, ...row }: RowOptions & { site: Site }): Promise<void> {
+  try {
+    const reports = await runRow(site, row);
+    t.diagnostic(formatReports(reports));
+    if (!runsUpstream("appliance")) assert.deepEqual(reports.flatMap(listFailures), []);
+  } catch (error) {
+    for (const { name, logTail } of site.cluster.members) t.diagnostic(`== ${name}\n${logTail}`);
+    throw error;
+  }
+}
+
+/** The Go client keeps using a member that accepts its connection, so only its healthy routes have limits. */
+function listFailures({ library, route, stallsMs, lostLeases, ended, errors }: ApplicationReport): string[] {
+  if (library === "Go" && !route.isHealthy) return [];
+  const stalls = Object.entries(stallsMs).filter(([, ms]) => library === "Node" && ms > stallMsMax);
+  return [
+    ...(lostLeases > 0 ? [`lost ${lostLeases} leases`] : []),
+    ...ended,
+    ...stalls.map(([activity, ms]) => `the ${activity} stalled for ${Math.round(ms)} ms`),
+    ...(stalls.length > 0 ? errors : []),
+  ].map((failure) => `${library} at ${route.name}: ${failure}`);
+}
+
+/** The longest stall, the lost leases and the ended operations, by library and kind of route. */
+function formatReports(reports: readonly ApplicationReport[]): string {
+  const groups = Map.groupBy(reports, ({ library, route }) => `${library} ${route.isHealthy ? "healthy" : "affected"}`);
+  const cells = [...groups].map(([name, group]) => {
+    const stallMs = Math.max(...group.flatMap(({ stallsMs }) => Object.values(stallsMs)));
+    const lost = group.reduce((sum, { lostLeases }) => sum + lostLeases, 0);
+    return `${name}: ${(stallMs / 1_000).toFixed(1)} s, ${lost} lost, ${group.flatMap(({ ended }) => ended).length} ended`;
+  });
+  return cells.join(" | ");
+}

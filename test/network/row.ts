@@ -1,0 +1,268 @@
+// One row of the matrix: starts and ages applications, runs them through a fault, and checks their history.
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
+import { eventually } from "../support/cluster/eventually.ts";
+import { revisionsOf } from "../support/cluster/load.ts";
+import type { ClusterMember } from "../support/cluster/member.ts";
+import { agreement } from "../support/cluster/observe.ts";
+import { asCall, failureOf, type UnaryRequest } from "../support/cluster/recorded-call.ts";
+import { everything, WatchLog } from "../support/cluster/watch-log.ts";
+import { checkHistory } from "../support/history/check-history.ts";
+import type {
+  KeySpaceRecord,
+  OperationRecord,
+  Outcome,
+  PutRequest,
+  RevisionRecord,
+} from "../support/history/records.ts";
+import { Application } from "./application.ts";
+import type { Fault } from "./faults.ts";
+import { type Library, libraries, memberHosts, type Site, tokenTtlSeconds } from "./site.ts";
+
+const { Authenticate } = services["etcdserverpb.Auth"];
+const { Range } = services["etcdserverpb.KV"];
+
+/** Long enough for a lease of 10 s to expire, although a new leader extends it. */
+const faultMs = 15_000;
+/** The test repeats a call soon, because one that was forwarded to a lost leader gets no response. */
+const attemptMs = 500;
+const violationsShownMax = 5;
+
+/** How an application reaches the cluster. */
+interface Route {
+  readonly name: string;
+  readonly endpoints: readonly string[];
+  /** Whether the fault affects none of the endpoints. */
+  readonly isHealthy: boolean;
+}
+
+export interface RowOptions {
+  /** Unique at its site. */
+  readonly name: string;
+  readonly fault: Fault;
+  readonly role: "leader" | "follower";
+  listRoutes(at: Parameters<Fault>[1]): readonly Route[];
+}
+
+export interface ApplicationReport {
+  readonly library: Library;
+  readonly route: Route;
+  readonly stallsMs: Readonly<Record<string, number>>;
+  /** Those that expired, or that the library gave up. */
+  readonly lostLeases: number;
+  /** The errors that ended watches, locks and observers. */
+  readonly ended: readonly string[];
+  /** The distinct errors of reads and writes. */
+  readonly errors: readonly string[];
+}
+
+/** @throws {AssertionError} If a client saw what a correct cluster cannot show. */
+export async function runRow(site: Site, { name, fault, role, listRoutes }: RowOptions): Promise<ApplicationReport[]> {
+  const { cluster, network } = site;
+  const leader = await cluster.ready();
+  const host = 1 + cluster.members.findIndex((member) => (member === leader) === (role === "leader"));
+  const at = { host, peers: memberHosts.filter((other) => other !== host) };
+  const columns = libraries.flatMap((library) =>
+    listRoutes(at).map((route) => {
+      const names = { name: `${library} at ${route.name}`, prefix: `${name}/` };
+      return { library, route, application: new Application(site.drivers[library], names) };
+    }),
+  );
+  const applications = columns.map(({ application }) => application);
+  const scenario = new Scenario(site, { applications, healthy: cluster.members[at.peers[0]! - 1]! });
+  const stop = new AbortController();
+  try {
+    await scenario.prepare();
+    await Promise.all(
+      columns.map(({ application, route }) => application.start({ endpoints: route.endpoints, ...site.security })),
+    );
+    const start = await scenario.age();
+    await cluster.moveLeader(leader);
+    const startMs = performance.now();
+    const working = Promise.all(applications.map((application) => application.work(stop.signal)));
+    await eventually("all applications work", async () =>
+      applications.every(({ operations }) => operations.length > 2),
+    );
+    await fault(network, at);
+    const [wakeMs] = await Promise.all([scenario.wake(), sleep(faultMs)]);
+    await network.heal();
+    // The member's return must not disturb the clients either.
+    await cluster.hasCaughtUp(cluster.members[host - 1]!);
+    const endMs = performance.now();
+    stop.abort();
+    await working;
+    const changes = (await scenario.check(start)).flatMap((revision) => revision.changes);
+    return columns.map(({ application, ...column }) => {
+      const expired = changes.map(({ key }) => key).filter((key) => key.startsWith(application.keys.leases));
+      return {
+        ...column,
+        stallsMs: application.measureStalls({ startMs, wakeMs, endMs }),
+        lostLeases: application.lostLeases.union(new Set(expired)).size,
+        ended: [...application.ended].map(([operation, error]) => `${operation}: ${error}`),
+        errors: [
+          ...new Set(application.operations.flatMap(({ outcome }) => (outcome.kind === "ok" ? [] : outcome.error))),
+        ],
+      };
+    });
+  } finally {
+    stop.abort();
+    await network.heal();
+    await Promise.all(applications.map((application) => application.close()));
+    site.unknownWrites.push(...scenario.operations.filter(({ outcome }) => outcome.kind === "unknown"));
+  }
+}
+
+function put(key: string, value: string): PutRequest {
+  return { kind: "put", key, value, lease: 0n };
+}
+
+/** What the test itself does in a row. It calls a healthy member directly. */
+class Scenario {
+  readonly #site: Site;
+  readonly #applications: readonly Application[];
+  readonly #healthy: ClusterMember;
+  #operations: OperationRecord[] = [];
+
+  constructor(site: Site, { applications, healthy }: { applications: Application[]; healthy: ClusterMember }) {
+    this.#site = site;
+    this.#applications = applications;
+    this.#healthy = healthy;
+  }
+
+  get operations(): OperationRecord[] {
+    return [...this.#operations, ...this.#applications.flatMap(({ operations }) => operations)];
+  }
+
+  /** Makes the test the owner of each lock and the leader of each election: that is whoever has the oldest key. */
+  async prepare(): Promise<void> {
+    await this.#call({ kind: "delete", ...everything });
+    const success = this.#applications.flatMap(({ keys }) => [
+      put(`${keys.lock}/test`, ""),
+      put(`${keys.election}/test`, "first"),
+    ]);
+    await this.#call({ kind: "txn", compare: [], success, failure: [] });
+  }
+
+  /** Lets the tokens expire, and compacts every revision that the clients know. @returns the start of the history */
+  async age(): Promise<KeySpaceRecord> {
+    await eventually("all applications wait for their locks", async () => {
+      const { pairs } = await this.#readAll();
+      return this.#applications.every(({ keys }) => pairs.filter(({ key }) => key.startsWith(keys.lock)).length === 2);
+    });
+    await this.#expireTokens();
+    await this.#call(put("age", "1"));
+    const { revision } = await this.#call(put("age", "2"));
+    await this.#call({ kind: "compact", revision });
+    const start = await this.#readAll();
+    this.#operations = [];
+    return start;
+  }
+
+  /** Gives the idle clients what they wait for, as soon as the cluster commits it. @returns the time of that */
+  async wake(): Promise<number> {
+    for (const { name, lockedMs } of this.#applications) assert.equal(lockedMs, undefined, `${name} shares a lock`);
+    const compare = this.#applications.map(({ keys }) => ({ key: `${keys.election}/test`, value: "first" }));
+    await this.#insist((value) => {
+      const success = this.#applications.flatMap(({ keys }) => [
+        put(`${keys.quiet}key`, value),
+        put(`${keys.election}/test`, "second"),
+        { kind: "delete", key: `${keys.lock}/test`, end: "" } as const,
+      ]);
+      return { kind: "txn", compare, success, failure: [] };
+    });
+    return performance.now();
+  }
+
+  /** Waits for the last events, and checks what everybody saw. @returns the history */
+  async check(start: KeySpaceRecord): Promise<readonly RevisionRecord[]> {
+    const { cluster, unknownWrites } = this.#site;
+    const applications = this.#applications;
+    const lastRevision = await this.#insist((value) => put(`${applications[0]!.keys.busy}last`, value));
+    await eventually("all events have arrived", async () => {
+      const waiting = applications.flatMap((one) =>
+        one.listWaiting(lastRevision).map((what) => `${one.name}: ${what}`),
+      );
+      assert.deepEqual(waiting, []);
+      return true;
+    });
+    await agreement(cluster.members);
+    const startRevision = start.revision + 1;
+    const replayers = cluster.members.map((member, number) => new WatchLog(() => [member], { number, startRevision }));
+    await Promise.allSettled(replayers.map((replayer) => replayer.reached(lastRevision)));
+    const watches = [
+      ...applications.flatMap((application) => application.listWatches({ startRevision, lastRevision })),
+      ...replayers.map((replayer) => {
+        const watch = replayer.stop();
+        return { ...watch, lastRevision, events: watch.events.filter(({ revision }) => revision <= lastRevision) };
+      }),
+    ];
+    const revisions = revisionsOf(watches);
+    const operations = [...unknownWrites, ...listGrants(start), ...this.operations];
+    const violations = checkHistory({ start, operations, revisions, watches });
+    const shown = violations.slice(0, violationsShownMax);
+    assert.deepEqual(
+      shown.map(({ rule, detail }) => `${rule}: ${detail.replaceAll(/ +/g, " ")}`),
+      [],
+    );
+    for (const { name, leaders } of applications) {
+      const values = leaders.map(({ value }) => value);
+      assert.deepEqual(values, ["first", "second"].slice(0, values.length), `${name} observed ${values}`);
+    }
+    return revisions;
+  }
+
+  /** Using a token extends it, so each attempt needs a new one. It is younger than those of the clients. */
+  async #expireTokens(): Promise<void> {
+    const { credentials } = this.#site.security;
+    if (credentials === undefined) return;
+    const { client } = this.#healthy;
+    const login = etcdserverpb.AuthenticateRequest.create({ name: credentials.user, password: credentials.password });
+    await eventually("a token expires", async () => {
+      const { token } = await client.ask(Authenticate, login);
+      // Upstream removes expired tokens once a second.
+      await sleep(1_000 * (tokenTtlSeconds + 1));
+      const read = etcdserverpb.RangeRequest.create({ key: Buffer.from("age") });
+      const outcome = await client.call(Range, read, { metadata: { token } });
+      return outcome.kind === "failed" && outcome.error.details.includes("invalid auth token");
+    });
+  }
+
+  async #readAll(): Promise<KeySpaceRecord> {
+    const { revision, pairs } = await this.#call({ kind: "range", ...everything, revision: 0, serializable: false });
+    return { revision, pairs: pairs! };
+  }
+
+  /** Repeats a write, each time with a new value, until it is acknowledged. @returns the response's revision */
+  #insist(create: (value: string) => UnaryRequest): Promise<number> {
+    return eventually("the healthy members commit a write", async () => {
+      return (await this.#call(create(`test ${performance.now()}`), { withinMs: attemptMs })).revision;
+    });
+  }
+
+  async #call(request: UnaryRequest, options: { withinMs?: number } = {}): Promise<Outcome & { kind: "ok" }> {
+    const invokedMs = performance.now();
+    const outcome = await asCall(request, {
+      visit: async (call) => {
+        const result = await this.#healthy.client.call(call.method, call.message, options);
+        return result.kind === "failed" ? failureOf(result.error) : call.outcome(result.response);
+      },
+    });
+    this.#operations.push({ client: "test", request, invokedMs, returnedMs: performance.now(), outcome });
+    if (outcome.kind !== "ok") throw new Error(`${request.kind}: ${outcome.error}`);
+    return outcome;
+  }
+}
+
+/** The libraries do not show their renewals. With these records the checker accepts an expiry, and the row counts it. */
+function listGrants({ pairs }: KeySpaceRecord): OperationRecord[] {
+  return pairs
+    .filter(({ lease }) => lease !== 0n)
+    .map(({ key, lease }) => ({
+      client: key,
+      request: { kind: "grant", lease, ttlSeconds: 0 },
+      invokedMs: 0,
+      returnedMs: 0,
+      outcome: { kind: "unknown", error: "granted before the history" },
+    }));
+}
