@@ -14,6 +14,8 @@ export interface Timer {
 export interface Clock {
   monotonicMs(): MonotonicMs;
   wallMs(): WallMs;
+  /** The CPU time of this thread, which takes microseconds to read. Absent if the thread never waits for a CPU. */
+  cpuMs?(): number;
   /** Calls `run` once after `delayMs`. Does not keep the process alive by itself. */
   after(delayMs: number, run: () => void): Timer;
   /** Calls `run` after the IO events of this event loop iteration are handled, to batch the work of one iteration. */

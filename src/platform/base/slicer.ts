@@ -25,14 +25,18 @@ export class Slicer {
     return this.#clock.monotonicMs() - this.#startedMs >= this.#sliceMs || this.#clock.preempts?.() === true;
   }
 
-  async pause(): Promise<void> {
+  pause(): Promise<void> {
+    return this.#yield();
+  }
+
+  async #yield(): Promise<void> {
     await this.#clock.yield();
     this.#startedMs = this.#clock.monotonicMs();
   }
 
   /** Sleeps for `restMs` before the next slice, so that background work leaves time for other work. */
   async rest(restMs: number): Promise<void> {
-    if (restMs <= 0 || this.#skipsSleeps) return this.pause();
+    if (restMs <= 0 || this.#skipsSleeps) return this.#yield();
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = this.#clock.after(restMs, resolve);
     this.#wake = resolve;
@@ -45,5 +49,36 @@ export class Slicer {
   skipSleeps(): void {
     this.#skipsSleeps = true;
     this.#wake?.();
+  }
+}
+
+/** A shorter wait for a CPU also occurs on an idle host. */
+const cpuWaitMsMin = 5;
+const restMsMax = 100;
+
+/**
+ * A slicer for work that no request waits for. On a busy host, the thread's share of a CPU may be barely enough for the
+ * requests. So if the thread has waited for a CPU during a pause, the work rests for twice that time. That makes it at
+ * most three times slower, so it ends under any load.
+ */
+export class BackgroundSlicer extends Slicer {
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    super(clock);
+    this.#clock = clock;
+  }
+
+  override async pause(): Promise<void> {
+    // The event loop does not sleep during a pause, so time without a CPU is time spent waiting for one.
+    const beforeMs = this.#offCpuMs();
+    await super.pause();
+    const waitedMs = this.#offCpuMs() - beforeMs;
+    if (waitedMs >= cpuWaitMsMin) await this.rest(Math.min(restMsMax, 2 * waitedMs));
+  }
+
+  #offCpuMs(): number {
+    const clock = this.#clock;
+    return clock.cpuMs === undefined ? 0 : clock.monotonicMs() - clock.cpuMs();
   }
 }

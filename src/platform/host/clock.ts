@@ -13,6 +13,13 @@ export class RealClock implements Clock {
     return Date.now();
   }
 
+  cpuMs(): number {
+    // This makes Linux account for the running thread. Otherwise its time advances only at ticks, up to 10 ms apart.
+    process.cpuUsage();
+    const { user, system } = process.threadCpuUsage();
+    return (user + system) / 1_000;
+  }
+
   /** Delays above 2^31 - 1 ms (24.8 days) are split into several timers; negative ones count as 0. */
   after(delayMs: number, run: () => void): Timer {
     const dueMs = performance.now() + delayMs;

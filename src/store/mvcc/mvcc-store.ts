@@ -1,4 +1,4 @@
-import { assert, type Clock, SerialQueue, Slicer } from "../../platform/base/index.ts";
+import { assert, BackgroundSlicer, type Clock, SerialQueue, Slicer } from "../../platform/base/index.ts";
 import { type Backend, isDamage, type Segment } from "../backend/index.ts";
 import { readChanges } from "./changes.ts";
 import { type CompactionJob, CompactionQueue, removeSuperseded } from "./compaction.ts";
@@ -85,8 +85,8 @@ class MvccStore implements Store {
   /** Resolves when the write in progress ends. */
   #written: PromiseWithResolvers<void> | undefined;
   readonly #compactionRuns = new SerialQueue();
-  /** The slicer of the latest compaction is kept so that `close` can skip its pauses. */
-  #compacting: Slicer | undefined;
+  /** The slicer of the latest background work is kept so that `close` can skip its pauses. */
+  #background: Slicer | undefined;
   #hashes: KeyValueHash[] = [];
   #isClosed = false;
   readonly #stopObserving: () => void;
@@ -288,9 +288,15 @@ class MvccStore implements Store {
     return { compactRevision: this.compactRevision, ...removed };
   }
 
+  /** Call this within `#exclusive`. A store without pauses serves no requests that the work could delay. */
+  #beginBackgroundWork(): Slicer {
+    const { clock, compactionPauseMs } = this.#parts;
+    this.#background = compactionPauseMs > 0 && !this.#isClosed ? new BackgroundSlicer(clock) : new Slicer(clock);
+    return this.#background;
+  }
+
   async #compactOnce(job: CompactionJob): Promise<{ records: number; bytes: number } | undefined> {
-    const slicer = new Slicer(this.#parts.clock);
-    this.#compacting = slicer;
+    const slicer = this.#beginBackgroundWork();
     const hash = job.isWhole ? await this.#hashBefore(job, slicer) : undefined;
     const removed = await removeSuperseded(
       {
@@ -324,7 +330,7 @@ class MvccStore implements Store {
     }
   }
 
-  async hashKv(revision: number): Promise<KeyValueHash> {
+  async hashKv(revision: number, { isBackground = false } = {}): Promise<KeyValueHash> {
     const currentRevision = this.#currentRevision;
     // Hashes of earlier compactions are not used: their revisions can no longer be read. 0 means the current revision.
     if (revision > 0 && revision === this.compactRevision) {
@@ -337,7 +343,7 @@ class MvccStore implements Store {
     try {
       const hash = await this.#exclusive.run(() =>
         hashRecords(
-          { ...this.#parts, slicer: new Slicer(this.#parts.clock) },
+          { ...this.#parts, slicer: isBackground ? this.#beginBackgroundWork() : new Slicer(this.#parts.clock) },
           { revision: hashRevision, compactRevision, keepsTombstone: false },
         ),
       );
@@ -366,7 +372,7 @@ class MvccStore implements Store {
     // The tail is sealed because other code may append to the backend's history once the store is closed.
     this.#parts.history.seal();
     this.#stopObserving();
-    this.#compacting?.skipSleeps();
+    this.#background?.skipSleeps();
     await this.#compactionRuns.run(() => Promise.resolve());
     await this.#exclusive.run(() => Promise.resolve());
   }

@@ -318,10 +318,11 @@ export interface Store {
 
   /**
    * Hashes the history up to `revision`, where 0 means the current revision. For the compact revision, it returns the
-   * hash from before that compaction if `compactionHashes` has it.
+   * hash from before that compaction if `compactionHashes` has it. With `isBackground`, it slows down while the thread
+   * is short of CPU time.
    * @throws {CompactedError | FutureRevisionError}
    */
-  hashKv(revision: number): Promise<KeyValueHash>;
+  hashKv(revision: number, options?: { readonly isBackground?: boolean }): Promise<KeyValueHash>;
   /** Hash over all buckets at one point in time: Maintenance.Hash. */
   hashAll(): Promise<number>;
   /** Cached hashes of the latest compactions, newest first, at most 10. */

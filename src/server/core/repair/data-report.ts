@@ -91,6 +91,7 @@ export async function hashAt(store: Store, revision: number): Promise<DataReport
   if (store.keyCount === 0 && store.isCompactionPending) return undefined;
   // Revision 0 means the current revision. If that is also the compact revision, requesting it by number would return a
   // cached hash that the store loses at its next start.
-  const found = await store.hashKv(revision === store.currentRevision ? 0 : revision).catch(() => undefined);
+  const requested = revision === store.currentRevision ? 0 : revision;
+  const found = await store.hashKv(requested, { isBackground: true }).catch(() => undefined);
   return found && { value: found.hash, compactRevision: found.compactRevision };
 }
