@@ -27,6 +27,10 @@ test("the unit is ready when the member is, and has a watchdog", () => {
   assert.deepEqual(settings.get("EnvironmentFile"), ["-/etc/etcd/etcd.conf", "-/etc/default/etcd"]);
 });
 
+test("the unit has a higher CPU priority, by a setting that needs no capability", () => {
+  assert.deepEqual([settings.get("CPUWeight"), settings.get("Nice")], [["1000"], undefined]);
+});
+
 test("a crash leaves no core file, which would have keys and passwords", () => {
   assert.deepEqual(settings.get("LimitCORE"), ["0"]);
 });
