@@ -30,6 +30,7 @@ const params = {
   ),
   usedPercent: 95,
   fsyncMs: 400,
+  waitPercent: 70,
   repairs: 2,
   peers: ["<peer>"],
   unchecked: ["<unchecked>"],

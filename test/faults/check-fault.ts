@@ -35,9 +35,9 @@ export type Role = "leader" | "follower";
 
 const manual = readFileSync(join(import.meta.dirname, "../../docs/how-to/diagnose.md"), "utf8");
 
-/** These describe the past: the p99 since the start, and the repairs of earlier rows. */
-const aboutThePast = /^(wal-fsync-slow|backend-commit-slow|data-repaired|EtcdDataRepaired) /;
-const pastInWords = /p99 is|was repaired/;
+/** These describe the past: the p99 since the start, the load of the last minute, and the repairs of earlier rows. */
+const aboutThePast = /^(wal-fsync-slow|backend-commit-slow|cpu-wait-high|data-repaired|EtcdDataRepaired) /;
+const pastInWords = /p99 is|waited for a CPU|was repaired/;
 
 const summarize = ({ code, member, about }: Finding): string => `${code} ${member ?? about}`;
 const maskNumbers = (text: string): string => text.replace(/[\d.]*\d/g, "N");

@@ -16,7 +16,7 @@ import { Writer } from "./writer.ts";
 const sequences = Number(process.env.LIFECYCLE_SEQUENCES ?? 3);
 const steps = 10;
 /** Findings about the speed of the machine that runs the test. */
-const latencyCodes = ["wal-fsync-slow", "backend-commit-slow"];
+const latencyCodes = ["wal-fsync-slow", "backend-commit-slow", "cpu-wait-high"];
 
 async function checkEverything({ site, writer, backups }: Scene): Promise<void> {
   const revision = await writer.goesOn();

@@ -49,6 +49,7 @@ export const doctorMeanings = {
   "clocks-unknown": "Not every server reports its time",
   "cluster-id-mismatch": "The endpoints belong to several `clusters`",
   "connection-unencrypted": "The connection has no TLS",
+  "cpu-wait-high": "The member waited for a CPU during `waitPercent` of the last minute",
   "data-damaged": "A file is damaged (`detail`, `remedy`)",
   "data-disputed": "No majority confirms the member's data (`detail`, `remedy`)",
   "data-diverged": "The member's data differs from the majority's (`detail`, `remedy`)",

@@ -14,7 +14,7 @@ const codes = `
   database-size-ok file-descriptors-high leader-mismatch member-unstarted members-not-queried metrics-unavailable
   quorum-lost quorum-ok server-error server-no-leader server-unreachable tls-verification-disabled versions-mixed
   versions-ok voters-even voters-ok voters-single voters-too-many wal-fsync-ok wal-fsync-slow
-  recorder-behind recorder-copy-failed recorder-current recorder-stopped client-memory-high
+  recorder-behind recorder-copy-failed recorder-current recorder-stopped client-memory-high cpu-wait-high
 `;
 
 test("finding codes are stable", () => {

@@ -96,6 +96,11 @@ export const doctorCatalog = {
     text: `${p.open} of ${p.limit} file descriptors are in use`,
     remedy: "raise the limit (LimitNOFILE= in the unit), or find the client that opens so many connections",
   }),
+  "cpu-wait-high": (p: { waitPercent: number }) => ({
+    severity: "warning",
+    text: `waited for a CPU during ${p.waitPercent}% of the last minute`,
+    remedy: "raise its CPU priority (CPUWeight=, or its container's CPU request), or move other work off its machine",
+  }),
   "client-memory-high": (p: { budgetBytes: number; clients: readonly string[]; clientBytes: readonly number[] }) => ({
     severity: "warning",
     text: `clients used more than half of their ${humanBytes(p.budgetBytes)} of memory in the last five minutes: ${p.clients

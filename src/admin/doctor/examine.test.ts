@@ -215,3 +215,11 @@ etcd_client_memory_largest_bytes{client="10.0.0.7"} 41943040`);
   assert.deepEqual(found?.params?.clients, ["10.0.0.7", "[::1]"]);
   assert.match(found.text, /half of their 67 MB .*: 10\.0\.0\.7 \(42 MB\), \[::1\]/);
 });
+
+test("a member that waits for a CPU more than a quarter of the time is reported", () => {
+  const examine = (ratio: number) => {
+    const metrics = parseMetrics(`etcd_server_cpu_wait_ratio ${ratio}`);
+    return examineServer(server({ metrics }), cluster()).find(({ code }) => code === "cpu-wait-high")?.text;
+  };
+  assert.deepEqual([examine(0.25), examine(0.7)], [undefined, "waited for a CPU during 70% of the last minute"]);
+});

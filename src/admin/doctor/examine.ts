@@ -111,6 +111,7 @@ const diskLatencies = [
   { metric: "etcd_disk_backend_commit_duration_seconds", name: "backend-commit", limitMs: 25 },
 ] as const;
 const openFilesShareMax = 0.8;
+const cpuWaitPercentMax = 25;
 
 function examineMetrics(endpoint: string, metrics: Metrics): Finding[] {
   const findings: Finding[] = [];
@@ -127,6 +128,8 @@ function examineMetrics(endpoint: string, metrics: Metrics): Finding[] {
   if (open !== undefined && openMax !== undefined && open > openMax * openFilesShareMax) {
     findings.push(finding("file-descriptors-high", endpoint, { open, limit: openMax }));
   }
+  const waitPercent = Math.round(100 * (metrics.get("etcd_server_cpu_wait_ratio") ?? 0));
+  if (waitPercent > cpuWaitPercentMax) findings.push(finding("cpu-wait-high", endpoint, { waitPercent }));
   return [...findings, ...examineClientMemory(endpoint, metrics)];
 }
 

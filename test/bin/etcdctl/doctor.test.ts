@@ -43,7 +43,9 @@ async function diagnose(endpoints: readonly string[], flags: readonly string[]):
  */
 function faults({ findings }: Diagnosis): string[] {
   return findings
-    .filter(({ severity, text }) => severity !== "fine" && !/^(WAL fsync|backend commit) p99 /.test(text))
+    .filter(
+      ({ severity, text }) => severity !== "fine" && !/^(WAL fsync|backend commit) p99 |^waited for a CPU/.test(text),
+    )
     .map(({ severity, about, text }) => `${severity} ${about}: ${text}`);
 }
 const noBackup = "note backups: none found on this machine";

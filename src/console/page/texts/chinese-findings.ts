@@ -138,6 +138,10 @@ const translations: Translations = {
     text: `已使用 ${p.open} 个文件描述符，上限为 ${p.limit}`,
     remedy: "请提高上限（单元文件中的 LimitNOFILE=），或找出是谁打开了这么多连接",
   }),
+  "cpu-wait-high": (p) => ({
+    text: `最近一分钟内有 ${p.waitPercent}% 的时间在等待 CPU`,
+    remedy: "请提高其 CPU 优先级（CPUWeight= 或容器的 CPU 请求），或将其他负载移出该机器",
+  }),
   "client-memory-high": (p, format) => ({
     text: `最近五分钟内，客户端使用的内存超过了 ${format.bytes(p.budgetBytes)} 预算的一半：${p.clients
       .map((client, at) => `${client}（${format.bytes(p.clientBytes[at]!)}）`)

@@ -76,6 +76,10 @@ export const serverMetrics = {
   etcd_server_health_failures: { type: "counter", help: "Failed /health checks." },
   etcd_server_healthcheck: { type: "gauge", help: "Latest livez/readyz check result 1|0.", labels: ["type", "name"] },
   etcd_server_condition: { type: "gauge", help: "Whether the server has this fault now: 1 or 0.", labels: ["code"] },
+  etcd_server_cpu_wait_ratio: {
+    type: "gauge",
+    help: "Share of the last minute that the main thread waited for a CPU, 0 to 1.",
+  },
   etcd_server_healthchecks_total: {
     type: "counter",
     help: "Livez/readyz checks by result.",

@@ -8,13 +8,25 @@ export interface MachineFacts {
   readonly space: { readonly usedPercent: number; readonly freeBytes: number } | undefined;
   /** The release that a restart would run. It is null if the program was replaced by an unknown release. */
   readonly installed: string | null;
+  /** How long the main thread has waited for a CPU since its start, or undefined if the kernel does not report it. */
+  readonly cpuWaitMs: number | undefined;
 }
 
 /** Never rejects. */
 export async function readMachineFacts(directories: readonly string[]): Promise<MachineFacts> {
   const disks = await Promise.all(directories.map((path) => readSpace(path).catch(() => undefined)));
   const [space] = disks.filter((disk) => disk !== undefined).sort((a, b) => b.usedPercent - a.usedPercent);
-  return { space, installed: await readInstalledRelease().catch(() => applianceVersion) };
+  return {
+    space,
+    installed: await readInstalledRelease().catch(() => applianceVersion),
+    cpuWaitMs: await readCpuWaitMs(),
+  };
+}
+
+/** The file describes the main thread: nanoseconds on a CPU, nanoseconds in a run queue, and the number of slices. */
+async function readCpuWaitMs(): Promise<number | undefined> {
+  const waitNs = (await readFile("/proc/self/schedstat", "utf8").catch(() => "")).split(" ")[1];
+  return waitNs === undefined ? undefined : Number(waitNs) / 1e6;
 }
 
 async function readSpace(path: string): Promise<MachineFacts["space"]> {

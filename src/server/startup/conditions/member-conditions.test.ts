@@ -9,7 +9,7 @@ import { MemberConditions } from "./member-conditions.ts";
 
 function setUp() {
   const [clock, metrics] = [new ManualClock(), new Metrics().etcd];
-  const machine = { space: { usedPercent: 10, freeBytes: 1_000 }, installed: applianceVersion };
+  const machine = { space: { usedPercent: 10, freeBytes: 1_000 }, installed: applianceVersion, cpuWaitMs: 500 };
   const member = {
     id: 1n,
     raft: { leader: 1n },
@@ -38,6 +38,14 @@ test("a filling disk is a warning first, and keeps proxies away only when it is 
   member.status.diskTrouble = "ENOSPC: /private/wal";
   assert.deepEqual([await codesAfter(0), effects()], [["disk-full"], [1, 2]]);
   assert.doesNotMatch(JSON.stringify(conditions.report()), /private/);
+});
+
+test("the wait for a CPU is a share of the last minute", async () => {
+  const { metrics, machine, codesAfter } = setUp();
+  const ratioAfter = (seconds: number) => codesAfter(seconds).then(() => metrics.etcd_server_cpu_wait_ratio.value);
+  assert.equal(await ratioAfter(31), 0);
+  machine.cpuWaitMs += 30_000;
+  assert.deepEqual([await ratioAfter(6), await ratioAfter(30), await ratioAfter(30)], [0, 0.5, 0]);
 });
 
 test("a disk is slow after several slow fsyncs or one that hangs, and not for ever", async () => {

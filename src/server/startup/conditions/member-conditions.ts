@@ -20,6 +20,8 @@ import type { PeerComparison } from "./peer-comparison.ts";
 const { AlarmType } = etcdserverpb;
 
 const pollIntervalMs = 3_000;
+/** The wait for a CPU is averaged over this many polls, so that a short burst of other work does not count. */
+const cpuWaitPolls = 60_000 / pollIntervalMs;
 const usedPercentMax = 90;
 /**
  * A disk is slow if the mean of its recent fsyncs exceeds this. The mean covers at least `fsyncsMin` fsyncs, because a
@@ -44,7 +46,8 @@ interface ConditionSources {
 /** Finds what is wrong with this member. See platform/base/conditions.ts. */
 export class MemberConditions {
   readonly #sources: ConditionSources;
-  #machine: MachineFacts = { space: undefined, installed: applianceVersion };
+  #machine: MachineFacts = { space: undefined, installed: applianceVersion, cpuWaitMs: undefined };
+  readonly #cpuWaits: { readonly totalMs: number; readonly atMs: MonotonicMs }[] = [];
   #fsyncs = { sum: 0, count: 0, meanMs: 0, atMs: 0 as MonotonicMs };
   /** For how many polls in a row each member has been unreachable. */
   #missedPolls = new Map<bigint, number>();
@@ -94,7 +97,17 @@ export class MemberConditions {
     const missing = member.status.peers.filter(({ id, isReachable }) => id !== member.id && !isReachable);
     this.#missedPolls = new Map(missing.map(({ id }) => [id, (this.#missedPolls.get(id) ?? 0) + 1]));
     this.#machine = await readMachine();
+    this.#measureCpuWait();
     clock.after(pollIntervalMs, () => void this.#poll());
+  }
+
+  #measureCpuWait(): void {
+    const { clock, metrics } = this.#sources;
+    const totalMs = this.#machine.cpuWaitMs;
+    const atMs = clock.monotonicMs();
+    if (totalMs === undefined || this.#cpuWaits.push({ totalMs, atMs }) <= cpuWaitPolls) return;
+    const oldest = this.#cpuWaits.shift()!;
+    metrics.etcd_server_cpu_wait_ratio.set((totalMs - oldest.totalMs) / (atMs - oldest.atMs));
   }
 
   #examineDisk(): Finding[] {
