@@ -206,6 +206,7 @@ export class BareMember {
         this.#settle();
       },
       receiveSnapshot: (message, body) => this.#receiveSnapshot(message, body),
+      interrupted: () => undefined,
       gone: () => undefined,
       unreachable: (id) => this.node.reportUnreachable(id),
       snapshotSent: (id, ok) => this.node.reportSnapshot(id, ok),

@@ -188,6 +188,8 @@ export interface PeerHandler {
   receiveSnapshot(message: ReceivedMessage, body: ReceivedSnapshotBody): Promise<void>;
   /** Messages to the member were dropped. */
   unreachable(id: bigint): void;
+  /** A connection to the member failed, so the proposals that were sent to it may not have arrived. */
+  interrupted(id: bigint): void;
   /**
    * The member's process is gone: its streams broke, and every one of its peer URLs has refused a connection since.
    * Called once, until the member is reached again. Silence, resets and network failures prove nothing, and are not

@@ -64,6 +64,14 @@ test("messages without a receiver, or to unknown members, are ignored", async (t
   assert.deepEqual(one.unreachable, []);
 });
 
+test("a stream that breaks is reported, although no message was waiting for it", async (t) => {
+  const [one, two] = await startTwo(t);
+  assert.deepEqual(one.interrupted, []);
+  await two.transport.stop();
+  await until("it is reported", () => one.interrupted.length > 0);
+  assert.deepEqual([one.interrupted, one.unreachable], [[2n], []]);
+});
+
 test("a member gets single requests before it reads its streams", async (t) => {
   const one = await TestPeer.start(t, 1n);
   const two = await TestPeer.start(t, 2n);

@@ -165,6 +165,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       frames: this.#frames,
       receive: (message) => this.#receive(id, message),
       onUnreachable: () => this.#reportUnreachable(id),
+      onInterrupted: () => this.#handler.interrupted(id),
       onGone: () => this.#handler.gone(id),
       onRemoved: () => this.#removed(),
       deps: this.#deps,

@@ -46,6 +46,7 @@ async function connect(t: TestContext, moved?: MovedMembers) {
     state: () => ({ member: "a1", leader: "0", lastTerm: 2, lastIndex: 7, revision: 5 }),
     downgradeEnabled: () => assert.fail("a bug"),
     unreachable() {},
+    interrupted() {},
     gone() {},
   } as unknown as PeerHandler;
   const logger = log.logger("tls");

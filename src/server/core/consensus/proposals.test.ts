@@ -127,3 +127,19 @@ test("the number of requests that wait for a leader is limited", async () => {
   await assert.rejects(response, /too many requests/);
   assert.equal(proposals.count, leaderlessRequestsMax);
 });
+
+test("only what was forwarded before a connection was lost fails early, and only after the grace period", async () => {
+  const { clock, proposals, propose, lost } = startProposals();
+  const [dropped, arrived] = [propose(), propose()];
+  for (const { proposal } of [dropped, arrived]) proposals.forwarded(proposal);
+  proposals.leaderless(propose().proposal);
+  proposals.connectionLost(2_000);
+  const failure = assert.rejects(dropped.response, /timed out/);
+  await clock.advance(1);
+  proposals.forwarded(propose().proposal);
+  await clock.advance(1_900);
+  assert.equal(proposals.takeForwarded(arrived.proposal.id), arrived.proposal);
+  await clock.advance(500);
+  assert.deepEqual([proposals.count, lost], [2, []]);
+  await failure;
+});

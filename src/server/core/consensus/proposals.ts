@@ -49,6 +49,8 @@ export class Proposals {
   #orphans: { readonly term: number; readonly proposals: ReadonlySet<Proposal> } | undefined;
   /** Proposals that no leader has accepted or been sent yet. */
   #leaderless = new Set<Proposal>();
+  /** Forwarded proposals that began up to this time are overdue: see `connectionLost`. */
+  #lostUntilMs: MonotonicMs = Number.NEGATIVE_INFINITY;
   #bytes = 0;
   #failed = 0;
   #timer: Timer | undefined;
@@ -152,6 +154,19 @@ export class Proposals {
     );
   }
 
+  /**
+   * The proposals that were forwarded so far may have been lost on the way, which no election would reveal. Those that
+   * still wait after `graceMs` fail before their deadline, with an unknown outcome.
+   */
+  connectionLost(graceMs: number): void {
+    if (!this.hasForwarded) return;
+    const { clock } = this.#options;
+    const lostMs = clock.monotonicMs();
+    clock.after(graceMs, () => {
+      this.#lostUntilMs = lostMs;
+    });
+  }
+
   failAll(error: () => Error): void {
     this.#failIf(() => true, error);
     this.#timer?.cancel();
@@ -180,7 +195,8 @@ export class Proposals {
     const { clock, timeoutError } = this.#options;
     const nowMs = clock.monotonicMs();
     this.#failIf(
-      ({ deadlineMs }) => deadlineMs <= nowMs,
+      ({ id, startedMs, deadlineMs }) =>
+        deadlineMs <= nowMs || (startedMs <= this.#lostUntilMs && this.#byId.get(id) !== undefined),
       ({ startedMs }, wasProposed) => (wasProposed ? timeoutError(startedMs) : etcdError("NotProposed")),
     );
   }

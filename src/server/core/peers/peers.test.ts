@@ -55,6 +55,7 @@ function startPeers() {
       return transport;
     },
     receiveSnapshot: async () => void told.push("snapshot received"),
+    interrupted() {},
     gone: (id) => void told.push(`gone ${id}`),
     removed: () => void told.push("removed"),
     failed: () => void told.push("failed"),

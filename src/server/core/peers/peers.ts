@@ -36,6 +36,7 @@ interface PeersDeps {
   readonly services: PeerServices;
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   receiveSnapshot: PeerHandler["receiveSnapshot"];
+  interrupted: PeerHandler["interrupted"];
   gone: PeerHandler["gone"];
   readonly electionTimeoutMs: number;
   /** See `Inbox`. */
@@ -108,7 +109,7 @@ export class Peers {
   }
 
   #handler(): PeerHandler {
-    const { raft, loop, services, receiveSnapshot, gone, removed } = this.#deps;
+    const { raft, loop, services, receiveSnapshot, interrupted, gone, removed } = this.#deps;
     return {
       ...services,
       receive: (message) => {
@@ -121,6 +122,7 @@ export class Peers {
         raft.reportUnreachable(id);
         loop.poke();
       },
+      interrupted,
       gone,
       snapshotSent: (id, ok) => {
         raft.reportSnapshot(id, ok);

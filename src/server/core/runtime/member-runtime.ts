@@ -240,6 +240,9 @@ export class MemberRuntime {
       }),
       connect,
       receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
+      interrupted: (id) => {
+        if (id === this.#raft.leader) this.#proposals.connectionLost(2 * this.#options.electionTimeoutMs);
+      },
       gone: (id) => this.#dispatcher.memberGone(id),
       electionTimeoutMs: this.#options.electionTimeoutMs,
       leaderVanished: (term) => this.#proposals.leaderGone(term),

@@ -42,6 +42,8 @@ interface LinkOptions {
   readonly receive: (message: ReceivedMessage) => void;
   /** Called when messages to the member were dropped. */
   readonly onUnreachable: () => void;
+  /** See `PeerHandler.interrupted`. */
+  readonly onInterrupted: () => void;
   /** Called when the member's process has exited. See `PeerHandler.gone`. */
   readonly onGone: () => void;
   readonly onRemoved: () => void;
@@ -131,6 +133,7 @@ export class PeerLink {
   #dropped(): void {
     this.#options.deps.metrics.sendFailed(formatHexId(this.#options.peerId));
     this.#options.onUnreachable();
+    if (!this.#writers.message.isOpen) this.#options.onInterrupted();
   }
 
   #writer(kind: StreamKind, encoder: () => StreamEncoder): StreamWriter {
@@ -148,6 +151,7 @@ export class PeerLink {
           { ...this.#writerFields(kind), error: reason },
         );
         if (lost) this.#dropped();
+        else if (kind === "message" && !this.#isStopping) this.#options.onInterrupted();
       },
     });
   }
