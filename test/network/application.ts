@@ -55,7 +55,7 @@ export class Application {
     this.#idle = driver.createClient();
   }
 
-  /** Starts the long-lived operations. The lock must have an owner, and the election a leader. */
+  /** Connects, and starts to wait. The lock must have an owner, and the election a leader. */
   async start(options: ClientOptions): Promise<void> {
     const succeed = async (replies: readonly Promise<Reply>[]) => {
       for (const { error } of await Promise.all(replies)) assert.equal(error, undefined, `${this.name}: ${error}`);
@@ -72,11 +72,18 @@ export class Application {
         if (error === undefined) this.leaders.push({ value: value!, seenMs: performance.now() });
         else this.ended.set("observer", error);
       }),
-      ...Array.from({ length: leasesHeld }, (_, number) => {
-        const key = `${this.keys.leases}${number}`;
-        return this.#idle({ op: "lease", key, ttlSeconds }, ({ error }) => error && this.lostLeases.add(key));
-      }),
     ]);
+  }
+
+  async holdLeases(): Promise<void> {
+    for (let number = 0; number < leasesHeld; number++) {
+      const key = `${this.keys.leases}${number}`;
+      const reply = await this.#idle(
+        { op: "lease", key, ttlSeconds },
+        ({ error }) => error && this.lostLeases.add(key),
+      );
+      assert.equal(reply.error, undefined, `${this.name}: ${reply.error}`);
+    }
   }
 
   /** The writer and the reader each wait for their call, so a call that hangs is a stall. */

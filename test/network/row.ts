@@ -94,7 +94,11 @@ export async function runRow(site: Site, { name, fault, role, listRoutes }: RowO
     await working;
     const changes = (await scenario.check(start)).flatMap((revision) => revision.changes);
     return columns.map(({ application, ...column }) => {
-      const expired = changes.map(({ key }) => key).filter((key) => key.startsWith(application.keys.leases));
+      const { leases, lock } = application.keys;
+      // A new key of a lock means that its waiter has lost a lease.
+      const expired = changes
+        .filter(({ key, value }) => key.startsWith(value === undefined ? leases : lock))
+        .map(({ key }) => key);
       return {
         ...column,
         stallsMs: application.measureStalls({ startMs, wakeMs, endMs }),
@@ -147,9 +151,11 @@ class Scenario {
   /** Lets the tokens expire, and compacts every revision that the clients know. @returns the start of the history */
   async age(): Promise<KeySpaceRecord> {
     await eventually("all applications wait for their locks", async () => {
+      for (const { name, ended } of this.#applications) assert.equal(ended.size, 0, `${name}: ${[...ended]}`);
       const { pairs } = await this.#readAll();
       return this.#applications.every(({ keys }) => pairs.filter(({ key }) => key.startsWith(keys.lock)).length === 2);
     });
+    await Promise.all(this.#applications.map((application) => application.holdLeases()));
     await this.#expireTokens();
     await this.#call(put("age", "1"));
     const { revision } = await this.#call(put("age", "2"));
@@ -198,7 +204,7 @@ class Scenario {
       }),
     ];
     const revisions = revisionsOf(watches);
-    const operations = [...unknownWrites, ...listGrants(start), ...this.operations];
+    const operations = [...unknownWrites, ...listHiddenCalls(start, revisions), ...this.operations];
     const violations = checkHistory({ start, operations, revisions, watches });
     const shown = violations.slice(0, violationsShownMax);
     assert.deepEqual(
@@ -254,15 +260,25 @@ class Scenario {
   }
 }
 
-/** The libraries do not show their renewals. With these records the checker accepts an expiry, and the row counts it. */
-function listGrants({ pairs }: KeySpaceRecord): OperationRecord[] {
-  return pairs
+/**
+ * Records of what the libraries do on their own: they grant leases, and wait for a lock again after they have lost one.
+ * With these, the checker accepts a lost lease, and the row counts it.
+ */
+function listHiddenCalls(start: KeySpaceRecord, revisions: readonly RevisionRecord[]): OperationRecord[] {
+  const common = { client: "a library", invokedMs: 0, returnedMs: Number.POSITIVE_INFINITY };
+  const puts = revisions.flatMap(({ revision, changes }) => {
+    const { key, value } = changes[0]!;
+    const lease = /\/lock\/([0-9a-f]+)$/.exec(key)?.[1];
+    if (lease === undefined || value === undefined) return [];
+    const request = { ...put(key, value), lease: BigInt(`0x${lease}`) };
+    return [{ ...common, request, outcome: { kind: "ok", revision } as const }];
+  });
+  const grants = [...start.pairs, ...puts.map(({ request }) => request)]
     .filter(({ lease }) => lease !== 0n)
-    .map(({ key, lease }) => ({
-      client: key,
-      request: { kind: "grant", lease, ttlSeconds: 0 },
-      invokedMs: 0,
-      returnedMs: 0,
-      outcome: { kind: "unknown", error: "granted before the history" },
+    .map(({ lease }) => ({
+      ...common,
+      request: { kind: "grant", lease, ttlSeconds: 0 } as const,
+      outcome: { kind: "unknown", error: "not recorded" } as const,
     }));
+  return [...puts, ...grants];
 }
