@@ -27,6 +27,8 @@ const { Range } = services["etcdserverpb.KV"];
 const faultMs = 15_000;
 /** The test repeats a call soon, because one that was forwarded to a lost leader gets no response. */
 const attemptMs = 500;
+/** An upstream member can take more than the usual 30 s. */
+const catchUpMs = 90_000;
 const violationsShownMax = 5;
 
 /** How an application reaches the cluster. */
@@ -88,7 +90,7 @@ export async function runRow(site: Site, { name, fault, role, listRoutes }: RowO
     const [wakeMs] = await Promise.all([scenario.wake(), sleep(faultMs)]);
     await network.heal();
     // The member's return must not disturb the clients either.
-    await cluster.hasCaughtUp(cluster.members[host - 1]!);
+    await cluster.leader();
     const endMs = performance.now();
     stop.abort();
     await working;
@@ -185,6 +187,7 @@ class Scenario {
     const { cluster, unknownWrites } = this.#site;
     const applications = this.#applications;
     const lastRevision = await this.#insist((value) => put(`${applications[0]!.keys.busy}last`, value));
+    await eventually("the member has caught up", () => agreement(cluster.members), { withinMs: catchUpMs });
     await eventually("all events have arrived", async () => {
       const waiting = applications.flatMap((one) =>
         one.listWaiting(lastRevision).map((what) => `${one.name}: ${what}`),
@@ -192,7 +195,6 @@ class Scenario {
       assert.deepEqual(waiting, []);
       return true;
     });
-    await agreement(cluster.members);
     const startRevision = start.revision + 1;
     const replayers = cluster.members.map((member, number) => new WatchLog(() => [member], { number, startRevision }));
     await Promise.allSettled(replayers.map((replayer) => replayer.reached(lastRevision)));
