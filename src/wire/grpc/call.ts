@@ -305,6 +305,10 @@ export abstract class Call implements ServerCall {
 
   #toStatusError(error: unknown): StatusError {
     if (error instanceof StatusError) return error;
+    if (error instanceof EtcdError && error.kind === "RequestTooManyRequests") {
+      const { code, message } = classifyCall(this.path).refusal;
+      return new StatusError(code, message);
+    }
     if (error instanceof EtcdError) return new StatusError(this.context.findErrorCode(error), error.message);
     this.context.onInternalError(error, this.path);
     return new StatusError(StatusCode.unknown, "internal error");

@@ -8,6 +8,11 @@ export const requestCopies = 2;
 
 /** The memory overhead of a queued chunk. It is charged because a client may send one byte per frame. */
 const chunkBytes = 128;
+/**
+ * Later messages of a stream never wait for memory up to this size. They are released on delivery, and may free memory
+ * themselves, as the cancellation of a watcher does.
+ */
+const tinyMessageBytes = 64;
 
 export interface MessageSink {
   /** Receives a message in `bytes[start..end)`, which never changes. If this throws, `onInputError` is called. */
@@ -179,7 +184,9 @@ export class MessageInput {
   #reserve(expected: Expected): void {
     const { memory } = this.#stream;
     const bytes = requestCopies * expected.length;
-    if (memory.tryGrow(bytes)) {
+    const isTiny = !this.#isFirst && expected.length <= tinyMessageBytes;
+    if (isTiny) memory.charge(bytes);
+    if (isTiny || memory.tryGrow(bytes)) {
       this.#onReserved(expected);
       return;
     }

@@ -56,6 +56,9 @@ export class ClientWatches {
   #isolatedHub: WatchHub | undefined;
   #nextId = 0n;
   #isFull = false;
+  /** Whether a new watcher waits for memory. */
+  #isWaiting = false;
+  #isClosed = false;
 
   constructor(call: Call, options: ClientWatchesOptions) {
     this.#call = call;
@@ -143,19 +146,32 @@ export class ClientWatches {
   }
 
   get #hasRoom(): boolean {
-    return !this.#isFull && this.#creating.length < proxyLimits.creatingPerStreamMax;
+    return !this.#isFull && !this.#isWaiting && this.#creating.length < proxyLimits.creatingPerStreamMax;
   }
 
   #create(request: CreateRequest): void {
     // The request size is multiplied, because its keys are copied into the range ID and the request to the cluster.
     const bytes = proxyLimits.watcherBytes + 4 * WatchCreateRequest.size(request);
-    if (this.#size >= proxyLimits.watchersPerStreamMax || !this.memory.tryGrow(bytes)) {
+    if (this.#size >= proxyLimits.watchersPerStreamMax) {
       this.memory.charge(proxyLimits.watcherBytes);
       const response = this.#rejection(etcdErrors.RequestTooManyRequests.message);
       this.#creating.push({ watcher: undefined, response, isCanceled: false });
       this.#sendCreated();
-      return;
-    }
+    } else if (this.memory.tryGrow(bytes)) this.#begin(request, bytes);
+    else this.#beginLater(request, bytes).catch((error: unknown) => this.fail(error));
+  }
+
+  /** Without memory, the stream fails instead of the watcher, because clients do not retry a rejected watcher. */
+  async #beginLater(request: CreateRequest, bytes: number): Promise<void> {
+    this.#isWaiting = true;
+    await this.memory.grow(bytes);
+    if (this.#isClosed) return;
+    this.#isWaiting = false;
+    this.#begin(request, bytes);
+    if (this.#hasRoom) this.#call.resume();
+  }
+
+  #begin(request: CreateRequest, bytes: number): void {
     const watcher = new ClientWatcher(this, request, { namespace: this.#options.namespace, bytes });
     this.#creating.push({ watcher, response: undefined, isCanceled: false });
     this.#join(watcher);
@@ -255,6 +271,7 @@ export class ClientWatches {
   }
 
   #close(): void {
+    this.#isClosed = true;
     const all = [...this.#watchers.values(), ...this.#creating.map(({ watcher }) => watcher)];
     this.#creating.length = 0;
     this.#watchers.clear();

@@ -1,4 +1,4 @@
-import { etcdErrors, StatusCode } from "../../../platform/base/index.ts";
+import { StatusCode } from "../../../platform/base/index.ts";
 import { classifyCall, parseTimeoutMs } from "../../../wire/grpc/index.ts";
 import type {
   Http2Stream,
@@ -57,10 +57,10 @@ export class CallRouter implements RequestHandler {
     const { reading } = head.reading as CachedHead;
     if (reading.kind === "plain") return this.#options.onPlainRequest(stream, head, isLast);
     if (reading.kind === "refused") return this.#refuse(stream, reading);
-    const { kind, isEssential } = classifyCall(head.path);
+    const { kind, isEssential, refusal } = classifyCall(head.path);
     stream.memory.classify(kind);
     stream.memory.isEssential = isEssential;
-    if (!stream.memory.tryGrow(callLimits.stateBytes)) return this.#refuse(stream, etcdErrors.RequestTooManyRequests);
+    if (!stream.memory.tryGrow(callLimits.stateBytes)) return this.#refuse(stream, refusal);
     const start = { client: stream, request: reading.request, session: this.#sessionOf(stream) };
     if (reading.isChecked) return new ReadCheck(start, this.#options, isLast);
     return this.#begin(start, isLast);

@@ -1,5 +1,6 @@
 // Common to all proxied requests: backpressure in both directions, and waiting when no member is available.
-import { etcdErrors, Holding, StatusCode } from "../../../platform/base/index.ts";
+import { Holding, StatusCode } from "../../../platform/base/index.ts";
+import { classifyCall } from "../../../wire/grpc/index.ts";
 import {
   ErrorCode,
   type Http2Stream,
@@ -55,9 +56,8 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
 
   /** The member has not seen the message, so the client may send it again. */
   onNoMemory(): void {
-    const { code, message } = etcdErrors.RequestTooManyRequests;
-    // Once the response has begun, the code is UNAVAILABLE, because upstream's clients would not resume otherwise.
-    this.fail(this.hasHead ? StatusCode.unavailable : code, message);
+    const { code, message } = classifyCall(this.start.request.head.path).refusal;
+    this.fail(code, message);
   }
 
   onReset(): void {
