@@ -38,6 +38,7 @@ export * from "./shared-runs.ts";
 export { shellQuote } from "./shell-quote.ts";
 export * from "./sleep.ts";
 export * from "./slicer.ts";
+export { findDescriptor } from "./socket-descriptor.ts";
 export * from "./transient-map.ts";
 export * from "./turns.ts";
 export * from "./version.ts";

@@ -1,7 +1,7 @@
 // These classes count the memory that each connection and each of its calls hold. The `MemoryBudget` uses the counts to
 // decide which calls have to wait and which are dropped.
 import { etcdError } from "./errors.ts";
-import type { Clock, MonotonicMs } from "./ports.ts";
+import type { Clock, MonotonicMs, TcpSockets } from "./ports.ts";
 
 /**
  * The kinds of memory use that the metrics distinguish. "connections" covers per-connection state and socket buffers,
@@ -27,18 +27,31 @@ export interface MemoryHolder {
 
 export interface MemoryClient extends MemoryHolder {
   readonly address: string;
+  /** The file descriptor of its socket, if it has one. */
+  readonly descriptor?: number | undefined;
 }
 
 /** The part of the budget that accounts and reservations use. `MemoryBudget` documents the methods. */
 export interface SharedBudget {
   readonly clock: Pick<Clock, "monotonicMs">;
+  readonly tcp: TcpSockets | undefined;
   readonly isShort: boolean;
+  readonly unsentBytesMax: number;
   count(kindIndex: number, bytes: number): void;
   admits(reservation: Reservation, bytes: number): boolean;
   tolerates(reservation: Reservation, bytes: number): boolean;
   wait(reservation: Reservation, bytes: number): Promise<void>;
   forget(account: MemoryAccount): void;
 }
+
+/** A client that has neither read nor sent for this long is stalled. */
+export const stalledClientMs = 1_000;
+/** A call is stalled after this long even if the other calls of its connection make progress. */
+export const starvedCallMs = 30_000;
+/** Traffic below this size is not progress, because a stalled client may still ping or renew its leases. */
+const progressBytes = 4 * 1024;
+/** Replaces `unsentBytesMax` while socket buffers take a part of a short budget. */
+const shortUnsentBytes = 16 * 1024;
 
 const closed = etcdError("Canceled");
 
@@ -52,6 +65,10 @@ export class Reservation {
    * The time since which the call has been waiting for its client to read or send, or undefined if it is not waiting.
    */
   stalledSinceMs: MonotonicMs | undefined = undefined;
+  /** Whether the client holds back this very call, so that traffic of its other calls does not explain the wait. */
+  isHeldBack = false;
+  /** Set while the call cannot have had an effect. It fails the call with a status that says so. */
+  refuse: (() => void) | undefined = undefined;
   isDropped = false;
   /** These link the account's reservations into a list. A Set would cost more than all the rest of the accounting. */
   previous: Reservation | undefined = undefined;
@@ -91,6 +108,10 @@ export class Reservation {
   /** True if more than half of the budget is used. Producers of responses should then queue as little as possible. */
   get isShort(): boolean {
     return this.account.budget.isShort;
+  }
+
+  get kind(): MemoryKind {
+    return memoryKinds[this.#kindIndex]!;
   }
 
   /** Counts the call under this kind in the metrics. */
@@ -142,6 +163,7 @@ export class Reservation {
    * and false when the call no longer waits for the client.
    */
   awaitClient(isAwaited: boolean): void {
+    this.isHeldBack = false;
     this.stalledSinceMs = isAwaited ? this.account.budget.clock.monotonicMs() : undefined;
   }
 
@@ -176,12 +198,13 @@ export class Reservation {
 
   drop(): void {
     this.isDropped = true;
+    this.refuse?.();
     this.#holder.drop();
   }
 }
 
 /** The memory of one connection and its calls. */
-export class MemoryAccount {
+export class MemoryAccount implements MemoryHolder {
   readonly budget: SharedBudget;
   readonly idleBytes: number;
   /** The memory of the connection itself, without its calls. Dropping this reservation closes the connection. */
@@ -192,12 +215,18 @@ export class MemoryAccount {
   wasLastEssential = false;
   readonly #client: MemoryClient;
   #newest: Reservation | undefined;
+  /** The output in the kernel that is charged to `connection`, and since when there has been any. */
+  #queuedBytes = 0;
+  #queuedSinceMs: MonotonicMs | undefined;
+  #unsentBytesMax = 0;
+  #progress: { readonly bytes: number; readonly atMs: MonotonicMs } | undefined;
 
   constructor(budget: SharedBudget, client: MemoryClient, idleBytes: number) {
     this.budget = budget;
     this.idleBytes = idleBytes;
     this.#client = client;
-    this.connection = new Reservation(this, client, "connections");
+    this.connection = new Reservation(this, this, "connections");
+    this.#limitUnsent();
   }
 
   get address(): string {
@@ -225,6 +254,44 @@ export class MemoryAccount {
   close(): void {
     this.connection.close();
     this.budget.forget(this);
+  }
+
+  /** Closes the connection. Its unsent output is discarded, or the kernel would keep it for minutes. */
+  drop(): void {
+    this.budget.tcp?.discardOnClose(this.#client.descriptor);
+    this.#client.drop();
+  }
+
+  /** Updates the charge for the output that the kernel holds, or removes it. */
+  chargeSocket({ isCounted }: { readonly isCounted: boolean }): void {
+    const { tcp, clock } = this.budget;
+    const bytes = (isCounted && tcp?.readQueuedBytes(this.#client.descriptor)) || 0;
+    this.connection.charge(bytes - this.#queuedBytes);
+    this.#queuedBytes = bytes;
+    this.#queuedSinceMs = bytes === 0 ? undefined : (this.#queuedSinceMs ?? clock.monotonicMs());
+    this.#limitUnsent(isCounted && this.budget.isShort ? shortUnsentBytes : undefined);
+  }
+
+  #limitUnsent(bytesMax = this.budget.unsentBytesMax): void {
+    if (bytesMax !== this.#unsentBytesMax) this.budget.tcp?.limitUnsent(this.#client.descriptor, bytesMax);
+    this.#unsentBytesMax = bytesMax;
+  }
+
+  /** Samples the socket's counters for `isStalled`. Only the kernel sees the progress within a large write. */
+  sampleProgress(nowMs: MonotonicMs): void {
+    const bytes = this.budget.tcp?.readTransferredBytes(this.#client.descriptor);
+    if (bytes !== undefined && bytes - (this.#progress?.bytes ?? 0) >= progressBytes) {
+      this.#progress = { bytes, atMs: nowMs };
+    }
+  }
+
+  /** A call that only waits for its turn on a busy link is not stalled. */
+  isStalled(reservation: Reservation, nowMs: MonotonicMs): boolean {
+    const isCall = reservation !== this.connection;
+    const sinceMs = reservation.stalledSinceMs ?? (isCall ? undefined : this.#queuedSinceMs);
+    if (sinceMs === undefined || nowMs - sinceMs < stalledClientMs) return false;
+    if (reservation.isHeldBack || (isCall && nowMs - sinceMs >= starvedCallMs)) return true;
+    return this.#progress === undefined || nowMs - this.#progress.atMs >= stalledClientMs;
   }
 
   unlink(reservation: Reservation): void {

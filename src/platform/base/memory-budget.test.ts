@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { memoryKinds, type Reservation } from "./memory-account.ts";
-import { memoryWaitMs, smallCallBytes, stalledClientMs } from "./memory-budget.ts";
+import { memoryKinds, type Reservation, stalledClientMs, starvedCallMs } from "./memory-account.ts";
+import { memoryWaitMs, smallCallBytes } from "./memory-budget.ts";
 import { fc } from "./testing/fast-check.ts";
 import { testBudget } from "./testing/test-budget.ts";
 
@@ -210,4 +210,48 @@ test("after any sequence of operations, closing everything returns every byte", 
       for (const kind of memoryKinds) assert.equal(budget.bytesOf(kind), 0);
     }),
   );
+});
+
+for (const { when, isHeldBack, bytesPerStep, keptMs } of [
+  { when: "its link is busy", isHeldBack: false, bytesPerStep: 10_000, keptMs: starvedCallMs },
+  { when: "its client only pings", isHeldBack: false, bytesPerStep: 17, keptMs: stalledClientMs },
+  { when: "its client reads only other calls", isHeldBack: true, bytesPerStep: 10_000, keptMs: stalledClientMs },
+]) {
+  test(`a call without progress keeps its memory for ${keptMs} ms if ${when}`, async () => {
+    const { clock, tcp, dropped, call } = testBudget(16 * mb);
+    const [slow, waiting] = [call("slow", 11 * mb), call("waiting")];
+    slow.awaitClient(true);
+    slow.isHeldBack = isHeldBack;
+    let elapsedMs = 0;
+    for (; dropped.length === 0 && elapsedMs <= starvedCallMs; elapsedMs += 250) {
+      waiting.grow(5 * mb).catch(() => {});
+      tcp.transferredBytes += bytesPerStep;
+      await clock.advance(250);
+    }
+    assert.equal(elapsedMs, keptMs);
+  });
+}
+
+test("above the budget, calls without an effect are refused before a larger one is dropped", async () => {
+  const { clock, dropped, call } = testBudget(16 * mb);
+  call("running", 12 * mb);
+  call("arriving", 5 * mb).refuse = () => dropped.push("refused");
+  await clock.yield();
+  assert.deepEqual(dropped, ["refused", "arriving"]);
+});
+
+test("a connection whose output stays in the kernel is reset for a call that waits", async () => {
+  const { clock, tcp, dropped, connect, call } = testBudget(16 * mb);
+  tcp.queuedBytes = 11 * mb;
+  connect("unread").chargeSocket({ isCounted: true });
+  await Promise.all([call("waiting").grow(5 * mb), clock.advance(stalledClientMs)]);
+  assert.deepEqual([dropped, tcp.discards], [["unread"], 1]);
+});
+
+test("a write is not dropped for the events that it causes", async () => {
+  const { clock, dropped, call } = testBudget(16 * mb);
+  call("put", 500_000).classify("writes");
+  for (let n = 0; n < 200; n++) call("watch", 100_000);
+  await clock.yield();
+  assert.deepEqual(new Set(dropped), new Set(["watch"]));
 });

@@ -5,7 +5,7 @@
 //   above 1/2      a stream queues one response at a time
 //   above 3/4      large reservations wait, the smallest account first; stalled calls are dropped to make room
 //   above 7/8      small reservations wait too, and only one per account
-//   above all      the largest calls of the largest accounts are dropped
+//   above all      the largest calls of the largest accounts are dropped, first those without an effect
 //
 // An account within its equal share of the last quarter never waits and is never dropped, so other clients cannot
 // keep a light one out. Essential calls have a further reserve, as a client with many leases exceeds that share.
@@ -19,19 +19,17 @@ import {
   type SharedBudget,
 } from "./memory-account.ts";
 import { chooseDropped } from "./memory-shedding.ts";
-import type { Clock, MonotonicMs, Timer } from "./ports.ts";
+import type { Clock, MonotonicMs, TcpSockets, Timer } from "./ports.ts";
 
 /** A call that holds no more than this is small: an ordinary put, get or watch. */
 export const smallCallBytes: number = 16 * 1024;
 /** How long a reservation waits before it fails. It is below the request timeout of 7 s that clients expect. */
 export const memoryWaitMs = 5_000;
-/** A call whose client has neither read nor sent for this long is dropped if others wait for its memory. */
-export const stalledClientMs = 1_000;
 const checkMs = 250;
 /** The minimum share of each account. It fits a watch, a lease and a few small calls. */
 const shareBytesMin = 2 * smallCallBytes;
-/** Essential calls are protected from being dropped up to a total of this fraction of the full budget. */
-const essentialShare = 1 / 16;
+/** Essential calls and running writes are each protected from being dropped up to this fraction of the full budget. */
+const reserveShare = 1 / 16;
 /**
  * An essential call may always grow by this much, which is enough to read one lease renewal. A stream with many pending
  * renewals is not a small call, and its leases would expire while it waited.
@@ -42,7 +40,7 @@ const essentialStepBytes = 128;
  * The error is shared because thousands of calls may fail in one tick, and capturing a stack trace for each would block
  * the event loop.
  */
-const tooManyRequests = etcdError("RequestTooManyRequests");
+export const tooManyRequests: Error = etcdError("RequestTooManyRequests");
 
 /** The ways in which the budget sheds load, as they appear in the log and the metrics. */
 export const shedActions = ["rejected call", "dropped call", "rejected connection", "dropped connection"] as const;
@@ -51,6 +49,7 @@ type ShedAction = (typeof shedActions)[number];
 interface BudgetOptions {
   readonly bytesMax: number;
   readonly clock: Pick<Clock, "monotonicMs" | "after" | "soon">;
+  readonly tcp?: TcpSockets | undefined;
   readonly onShed?: (action: ShedAction, account: Pick<MemoryAccount, "address" | "bytes">) => void;
 }
 
@@ -67,6 +66,7 @@ interface Waiter extends PromiseWithResolvers<void> {
  */
 export class MemoryBudget implements SharedBudget {
   readonly clock: BudgetOptions["clock"];
+  readonly tcp: TcpSockets | undefined;
   /** The configured size. `bytesMax` is lower while the process is near its memory limit. */
   readonly fullBytes: number;
   readonly #onShed: BudgetOptions["onShed"];
@@ -80,7 +80,8 @@ export class MemoryBudget implements SharedBudget {
   #isSettleDue = false;
   #timer: Timer | undefined;
 
-  constructor({ bytesMax, clock, onShed }: BudgetOptions) {
+  constructor({ bytesMax, clock, tcp, onShed }: BudgetOptions) {
+    this.tcp = tcp;
     this.clock = clock;
     this.fullBytes = this.#bytesMax = bytesMax;
     this.#onShed = onShed;
@@ -103,6 +104,14 @@ export class MemoryBudget implements SharedBudget {
   /** True if more than half of the budget is used. Producers of responses should then queue as little as possible. */
   get isShort(): boolean {
     return this.#bytes > this.#bytesMax / 2;
+  }
+
+  /**
+   * The limit for a socket's unsent output in the kernel. It grows with the budget, because it also limits what a busy
+   * process sends to one client in an iteration of the event loop.
+   */
+  get unsentBytesMax(): number {
+    return Math.max(64 * 1024, Math.floor(this.fullBytes / 512));
   }
 
   bytesOf(kind: MemoryKind): number {
@@ -213,7 +222,7 @@ export class MemoryBudget implements SharedBudget {
     if (this.#isSettleDue) return;
     this.#isSettleDue = true;
     this.clock.soon(() => {
-      if (this.#bytes > this.#bytesMax) this.#dropLargest(this.#bytes - this.#smallBytesMax, () => true);
+      if (this.#bytes > this.#bytesMax) this.#dropExcess();
       this.#isSettleDue = false;
       this.#grant();
     });
@@ -275,10 +284,7 @@ export class MemoryBudget implements SharedBudget {
       }
     }
     if (wantedBytes === 0) return;
-    this.#dropLargest(
-      this.#bytes + wantedBytes - this.#largeBytesMax,
-      ({ stalledSinceMs }) => stalledSinceMs !== undefined && nowMs - stalledSinceMs >= stalledClientMs,
-    );
+    this.#dropLargest(this.#bytes + wantedBytes - this.#largeBytesMax, this.#findStalled());
     this.#grant();
   }
 
@@ -295,8 +301,21 @@ export class MemoryBudget implements SharedBudget {
     return true;
   }
 
+  /** Calls that make progress, and may have had an effect, are dropped only if the others do not free enough. */
+  #dropExcess(): void {
+    const isStalled = this.#findStalled();
+    this.#dropLargest(this.#bytes - this.#smallBytesMax, (one) => one.refuse !== undefined || isStalled(one));
+    if (this.#bytes > this.#bytesMax) this.#dropLargest(this.#bytes - this.#smallBytesMax, () => true);
+  }
+
+  #findStalled(): (reservation: Reservation) => boolean {
+    const nowMs = this.clock.monotonicMs();
+    for (const account of this.#accounts) if (!this.#isWithinShare(account, 0)) account.sampleProgress(nowMs);
+    return (reservation) => reservation.account.isStalled(reservation, nowMs);
+  }
+
   #dropLargest(wantedBytes: number, isEligible: (reservation: Reservation) => boolean): void {
-    const reserves = { shareBytes: this.#shareBytes, essentialBytes: essentialShare * this.fullBytes };
+    const reserves = { shareBytes: this.#shareBytes, reserveBytes: reserveShare * this.fullBytes };
     for (const reservation of chooseDropped(this.#accounts, { wantedBytes, isEligible, ...reserves })) {
       const { account } = reservation;
       this.#onShed?.(reservation === account.connection ? "dropped connection" : "dropped call", account);

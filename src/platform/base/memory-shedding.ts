@@ -5,8 +5,8 @@ interface SheddingOptions {
   readonly wantedBytes: number;
   /** The bytes that each account may keep. */
   readonly shareBytes: number;
-  /** The additional bytes that the essential calls of all accounts may keep together. */
-  readonly essentialBytes: number;
+  /** The additional bytes that the essential calls of all accounts may keep together, and so may their writes. */
+  readonly reserveBytes: number;
   isEligible(reservation: Reservation): boolean;
 }
 
@@ -17,16 +17,20 @@ interface SheddingOptions {
  */
 export function* chooseDropped(
   accounts: Iterable<MemoryAccount>,
-  { wantedBytes, shareBytes, essentialBytes, isEligible }: SheddingOptions,
+  { wantedBytes, shareBytes, reserveBytes, isEligible }: SheddingOptions,
 ): Generator<Reservation, void> {
   if (wantedBytes <= 0) return;
   const large = [...accounts].filter(({ bytes, idleBytes }) => bytes - idleBytes > shareBytes);
+  const listed = large.map((account) => ({ account, droppable: account.listForDropping() }));
+  spare(listed, { reserveBytes, deserves: (one) => one.isEssential });
+  // A write often holds more than each of the watchers whose events it causes, but dropping it frees nothing.
+  spare(listed, { reserveBytes, deserves: (one) => one.kind === "writes" && one.refuse === undefined });
   const candidates: { readonly reservation: Reservation; readonly rank: number }[] = [];
-  for (const { account, droppable } of spareEssential(large, essentialBytes)) {
+  for (const { account, droppable } of listed) {
     // The rank is what the account still holds when its larger reservations are gone.
     let rank = sumBytes(droppable) - account.idleBytes;
     for (const reservation of droppable) {
-      if (reservation.isDropped) wantedBytes -= reservation.bytes;
+      if (reservation.isDropped || account.connection.isDropped) wantedBytes -= reservation.bytes;
       else if (rank <= shareBytes) break;
       else if (!isEligible(reservation)) continue;
       else candidates.push({ reservation, rank });
@@ -37,30 +41,27 @@ export function* chooseDropped(
     if (wantedBytes <= 0) return;
     const { account } = reservation;
     if (reservation.isDropped || account.connection.isDropped) continue;
-    wantedBytes -= reservation === account.connection ? account.bytes : reservation.bytes;
+    const [callBytes, accountBytes] = [reservation.bytes, account.bytes];
     yield reservation;
+    wantedBytes -= account.connection.isDropped ? accountBytes : callBytes;
   }
 }
 
 /**
- * Lists each account's droppable reservations. Essential calls are left out as long as they fit into `reserveBytes`,
- * starting with the accounts that need the least.
+ * Removes the deserving calls from the lists as long as they fit into `reserveBytes`, starting with the accounts that
+ * need the least. A call that waits for its client deserves nothing.
  */
-function spareEssential(
-  accounts: readonly MemoryAccount[],
-  reserveBytes: number,
-): { readonly account: MemoryAccount; readonly droppable: readonly Reservation[] }[] {
-  const deserves = (one: Reservation): boolean => one.isEssential && !one.isDropped && one.stalledSinceMs === undefined;
-  const listed = accounts.map((account) => {
-    const droppable = account.listForDropping();
-    return { account, droppable, essentialBytes: sumBytes(droppable.filter(deserves)) };
-  });
-  for (const entry of listed.toSorted((a, b) => a.essentialBytes - b.essentialBytes)) {
-    reserveBytes -= entry.essentialBytes;
+function spare(
+  listed: readonly { droppable: readonly Reservation[] }[],
+  { reserveBytes, deserves }: { reserveBytes: number; readonly deserves: (one: Reservation) => boolean },
+): void {
+  const isSpared = (one: Reservation): boolean => deserves(one) && !one.isDropped && one.stalledSinceMs === undefined;
+  const needs = listed.map((entry) => ({ entry, bytes: sumBytes(entry.droppable.filter(isSpared)) }));
+  for (const { entry, bytes } of needs.sort((a, b) => a.bytes - b.bytes)) {
+    reserveBytes -= bytes;
     if (reserveBytes < 0) break;
-    entry.droppable = entry.droppable.filter((one) => !deserves(one));
+    entry.droppable = entry.droppable.filter((one) => !isSpared(one));
   }
-  return listed;
 }
 
 function sumBytes(reservations: readonly Reservation[]): number {

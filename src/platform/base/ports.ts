@@ -110,3 +110,15 @@ export type ReadOnlyFile = Pick<DiskFile, "read" | "size" | "close">;
 export interface ReadOnlyDisk extends Pick<Disk, "readFile" | "readDirectory"> {
   open(path: string, mode: "existing"): Promise<ReadOnlyFile>;
 }
+
+/** The kernel's side of TCP connections. For any other descriptor, the methods do nothing and return undefined. */
+export interface TcpSockets {
+  /** The memory of the output that is unsent or unacknowledged. */
+  readQueuedBytes(descriptor: number | undefined): number | undefined;
+  /** The sum of the bytes received and the bytes that the peer has acknowledged. */
+  readTransferredBytes(descriptor: number | undefined): number | undefined;
+  /** Limits the output that waits in the kernel. The output in flight still follows the bandwidth-delay product. */
+  limitUnsent(descriptor: number | undefined, bytesMax: number): void;
+  /** If output is queued, closing the socket will reset the connection. */
+  discardOnClose(descriptor: number | undefined): void;
+}

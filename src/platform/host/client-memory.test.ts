@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../base/testing/manual-clock.ts";
+import { FakeTcp } from "../base/testing/test-budget.ts";
 import { chooseBudgetBytes, openClientMemory } from "./client-memory.ts";
 import { readExcessBytes } from "./memory-pressure.ts";
 import { Metrics } from "./metrics/metrics.ts";
@@ -12,8 +13,16 @@ function setUp() {
   const [clock, metrics] = [new ManualClock(), new Metrics()];
   const warnings: unknown[] = [];
   const logger = { debug() {}, info() {}, error() {}, warn: (_: string, fields: unknown) => warnings.push(fields) };
-  const process = { excessBytes: -1_000 * mib };
-  const deps = { clock, logger, metrics: metrics.etcd, excessBytes: () => process.excessBytes };
+  const process = { excessBytes: -1_000 * mib, socketBytes: 0 };
+  const tcp = new FakeTcp();
+  const deps = {
+    clock,
+    logger,
+    metrics: metrics.etcd,
+    excessBytes: () => process.excessBytes,
+    socketBytes: () => process.socketBytes,
+    tcp,
+  };
   const budget = openClientMemory({ ...size, configuredBytes: 160 * mib }, deps);
   const hold = (address: string, bytes: number) => {
     const client = { address, drop: () => reservation.close() };
@@ -22,7 +31,7 @@ function setUp() {
     return reservation;
   };
   const scrape = async (name: string) => (await metrics.scrape()).text.split("\n").filter((l) => l.startsWith(name));
-  return { clock, budget, process, warnings, hold, scrape };
+  return { tcp, clock, budget, process, warnings, hold, scrape };
 }
 
 test("the budget follows the memory limit unless it is set, and always has room for the largest request", () => {
@@ -69,4 +78,17 @@ test("every dropped call is counted, and one is logged", async () => {
     'etcd_client_memory_shed_total{action="dropped call"} 2',
   ]);
   assert.equal(warnings.length, 1);
+});
+
+test("socket buffers are charged while the cgroup reports many, and limited further if the budget is short", async () => {
+  const { clock, budget, process, tcp, hold } = setUp();
+  hold("a:1", 0);
+  const poll = async (bytes: number) => {
+    process.socketBytes = tcp.queuedBytes = bytes;
+    await clock.advance(1_000);
+    return [budget.bytesOf("connections") / mib, tcp.unsentBytesMax / 1024];
+  };
+  assert.deepEqual(await poll(20 * mib), [20, 320]);
+  assert.deepEqual(await poll(90 * mib), [90, 16]);
+  assert.deepEqual(await poll(mib), [0, 320]);
 });

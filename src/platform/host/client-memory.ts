@@ -1,11 +1,21 @@
 // Creates the memory budget of a member or proxy, and reports on it.
-import { type Clock, type Logger, MemoryBudget, type MonotonicMs, memoryKinds, shedActions } from "../base/index.ts";
+import {
+  type Clock,
+  type Logger,
+  type MemoryAccount,
+  MemoryBudget,
+  type MonotonicMs,
+  memoryKinds,
+  shedActions,
+  type TcpSockets,
+} from "../base/index.ts";
 import { collectGarbage } from "./garbage-limiter.ts";
 import { LogRateLimiter } from "./log-rate-limiter.ts";
-import { memoryLimitBytes } from "./memory.ts";
+import { memoryLimitBytes, readSocketBytes } from "./memory.ts";
 import { followPressure, readExcessBytes } from "./memory-pressure.ts";
 import type { memoryMetrics } from "./metrics/memory-metrics.ts";
 import type { InstrumentsOf } from "./metrics/rows.ts";
+import { loadTcpSockets } from "./tcp-sockets.ts";
 
 const mib = 1024 * 1024;
 /**
@@ -25,6 +35,8 @@ const largestClientsKeptMs = 300_000;
 /** The pause between forced garbage collections. It limits them to a few percent of the time under lasting pressure. */
 const collectionPauseMs = 1_000;
 const pollMs = { busy: 50, idle: 1_000 };
+/** Measuring this many sockets takes a few milliseconds. */
+const socketsPerPoll = 2_000;
 
 interface BudgetSize {
   /** The setting --client-memory-bytes; 0 derives the size from the memory limit. */
@@ -41,6 +53,10 @@ interface ClientMemoryDeps {
   readonly metrics: InstrumentsOf<typeof memoryMetrics>;
   /** Returns the bytes by which the process exceeds its memory target. The default is `readExcessBytes`. */
   readonly excessBytes?: () => number;
+  /** @default readSocketBytes */
+  readonly socketBytes?: () => number;
+  /** @default the kernel's */
+  readonly tcp?: TcpSockets;
 }
 
 export function chooseBudgetBytes(size: BudgetSize, limitBytes: number): number {
@@ -53,11 +69,12 @@ function smallestBudgetBytes({ requestBytesMax }: BudgetSize): number {
 }
 
 export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): MemoryBudget {
-  const { clock, logger, metrics, excessBytes = readExcessBytes } = deps;
+  const { clock, logger, metrics, excessBytes = readExcessBytes, socketBytes = readSocketBytes } = deps;
   const limiter = new LogRateLimiter(clock);
   const budget = new MemoryBudget({
     bytesMax: chooseBudgetBytes(size, memoryLimitBytes()),
     clock,
+    tcp: deps.tcp ?? loadTcpSockets(),
     onShed(action, account) {
       metrics.etcd_client_memory_shed_total.labels(action).inc();
       const suppressed = limiter.admit(action);
@@ -78,10 +95,13 @@ export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): Memo
   for (const action of shedActions) metrics.etcd_client_memory_shed_total.labels(action);
   const largest = new LargestClients(metrics.etcd_client_memory_largest_bytes);
   const bytesMin = smallestBudgetBytes(size);
+  const sockets = new SocketMeter(budget);
   let collectAtMs = 0;
   const poll = (): void => {
     const nowMs = clock.monotonicMs();
-    const isBusy = budget.usedBytes > budget.fullBytes / 16 || budget.bytesMax < budget.fullBytes;
+    const hasFullSockets = socketBytes() > budget.fullBytes / 16;
+    sockets.update({ isCounted: hasFullSockets });
+    const isBusy = hasFullSockets || budget.usedBytes > budget.fullBytes / 16 || budget.bytesMax < budget.fullBytes;
     if (isBusy) {
       if (nowMs >= collectAtMs && excessBytes() > 0) {
         collectGarbage();
@@ -94,6 +114,30 @@ export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): Memo
   };
   poll();
   return budget;
+}
+
+/**
+ * Charges the output in the kernel to its connections. That takes a system call for each, so it is done only while
+ * the cgroup reports a significant total.
+ */
+class SocketMeter {
+  readonly #budget: MemoryBudget;
+  /** The rest of the current round; undefined while nothing is charged. */
+  #pending: MemoryAccount[] | undefined;
+
+  constructor(budget: MemoryBudget) {
+    this.#budget = budget;
+  }
+
+  update(options: { readonly isCounted: boolean }): void {
+    if (options.isCounted) {
+      if (!this.#pending?.length) this.#pending = [...this.#budget.accounts()];
+      for (const account of this.#pending.splice(-socketsPerPoll)) account.chargeSocket(options);
+    } else if (this.#pending !== undefined) {
+      this.#pending = undefined;
+      for (const account of this.#budget.accounts()) account.chargeSocket(options);
+    }
+  }
 }
 
 /**

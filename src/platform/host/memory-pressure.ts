@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { getHeapStatistics } from "node:v8";
 import type { MemoryBudget } from "../base/index.ts";
-import { memoryLimitBytes } from "./memory.ts";
+import { memoryLimitBytes, readSocketBytes } from "./memory.ts";
 
 /** Beyond this share of the limit, the kernel spends its time evicting the program's own code. */
 const anonymousShareMax = 0.75;
@@ -17,7 +17,7 @@ const heapShareMax = 0.7;
 export function readExcessBytes(): number {
   const { used_heap_size: heapBytes, heap_size_limit: heapBytesMax } = getHeapStatistics();
   return Math.max(
-    readAnonymousBytes() - anonymousShareMax * memoryLimitBytes(),
+    readAnonymousBytes() + readSocketBytes() - anonymousShareMax * memoryLimitBytes(),
     heapBytes - heapShareMax * heapBytesMax,
   );
 }

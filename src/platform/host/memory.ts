@@ -47,6 +47,20 @@ export function findMemoryLimit({ machineBytes, constrainedBytes, read }: Memory
   return Math.min(machineBytes, ...limits.filter((bytes) => bytes > 0));
 }
 
+let statPaths: readonly string[] | undefined;
+
+/** The socket buffers that count towards the limit. Only cgroup v2 charges them, so this is 0 elsewhere. */
+export function readSocketBytes(): number {
+  if (statPaths === undefined) {
+    // A cgroup without the memory controller is charged to its closest ancestor that has it.
+    const names = /^0::(.*)$/m.exec(read("/proc/self/cgroup") ?? "")?.[1]?.split("/") ?? [];
+    const paths = names.map((_, at) => `${v2.mount}${names.slice(0, at + 1).join("/")}/memory.stat`);
+    statPaths = paths.filter((path) => read(path) !== undefined);
+  }
+  const path = statPaths.at(-1);
+  return path === undefined ? 0 : Number(/^sock (\d+)/m.exec(read(path) ?? "")?.[1] ?? 0);
+}
+
 function read(path: string): string | undefined {
   try {
     return readFileSync(path, "latin1");

@@ -2,6 +2,7 @@
 import type { Socket } from "node:net";
 import { serialize } from "node:v8";
 import { parentPort, workerData } from "node:worker_threads";
+import { findDescriptor } from "../base/index.ts";
 import { RealClock } from "../host/index.ts";
 import { AcceptorCopy, type AcceptorState, acceptPlainOrTls, type TlsClient } from "../tls/index.ts";
 import { Channel, type ChannelEnd } from "./channel.ts";
@@ -33,7 +34,11 @@ function useTls(state: AcceptorState): void {
 function accept({ id, socket: raw, transport }: Extract<Posted, { kind: "socket" }>): void {
   const open = (socket: Socket, client?: TlsClient): void => {
     const { localAddress, localPort, remoteAddress, remotePort } = socket;
-    const opened: Opened = { addresses: { localAddress, localPort, remoteAddress, remotePort }, client };
+    const opened: Opened = {
+      addresses: { localAddress, localPort, remoteAddress, remotePort },
+      descriptor: findDescriptor(socket),
+      client,
+    };
     channel.send(ToMain.opened, id, serialize(opened));
     relays.set(id, new Relay(socket, { id, channel, clock }));
     if (socket === raw) return;

@@ -47,6 +47,11 @@ export interface Opened {
     readonly remoteAddress: string | undefined;
     readonly remotePort: number | undefined;
   };
+  /**
+   * Only for options and counters that are harmless on another socket: the number may be reused before the main thread
+   * receives `closed`.
+   */
+  readonly descriptor?: number | undefined;
   /** The result of the TLS handshake, or undefined for a plaintext connection. */
   readonly client: TlsClient | undefined;
 }

@@ -25,6 +25,7 @@ export class ThreadSocket extends Duplex {
   readonly localPort: number | undefined;
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
+  readonly descriptor: number | undefined;
   /** Exists only with TLS, as on Node's sockets. */
   declare readonly encrypted?: true;
   readonly #channel: Channel;
@@ -43,7 +44,7 @@ export class ThreadSocket extends Duplex {
   #hasOutputEnded = false;
   #idleTimer: NodeJS.Timeout | undefined;
 
-  constructor(channel: Channel, { id, addresses, client }: Opened & { readonly id: number }) {
+  constructor(channel: Channel, { id, addresses, descriptor, client }: Opened & { readonly id: number }) {
     super({ allowHalfOpen: false });
     this.#channel = channel;
     this.#id = id;
@@ -51,6 +52,7 @@ export class ThreadSocket extends Duplex {
     this.localPort = addresses.localPort;
     this.remoteAddress = addresses.remoteAddress;
     this.remotePort = addresses.remotePort;
+    this.descriptor = descriptor;
     if (client !== undefined) this.encrypted = true;
   }
 

@@ -1,4 +1,4 @@
-import { etcdError, Queue, type Reservation } from "../../platform/base/index.ts";
+import { Queue, type Reservation, tooManyRequests } from "../../platform/base/index.ts";
 import { decompressMessage } from "./gzip.ts";
 import { prefixBytes, prefixLength } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";
@@ -184,6 +184,7 @@ export class MessageInput {
   #reserve(expected: Expected): void {
     const { memory } = this.#stream;
     const bytes = requestCopies * expected.length;
+    if (this.#isFirst) memory.refuse = () => this.#fail(tooManyRequests);
     const isTiny = !this.#isFirst && expected.length <= tinyMessageBytes;
     if (isTiny) memory.charge(bytes);
     if (isTiny || memory.tryGrow(bytes)) {
@@ -227,13 +228,14 @@ export class MessageInput {
     const isKept = this.#isFirst;
     let reservedBytes = requestCopies * length;
     this.#isFirst = false;
+    memory.refuse = undefined;
     this.#expected = undefined;
     memory.awaitClient(false);
     if (isCompressed) {
       // The decompressed size is known only now. The call fails instead of waiting for memory, because the message
       // would be held outside the budget during the wait.
       const message = decompressMessage(bytes.subarray(start, start + length), this.#options.maxBytes);
-      if (!memory.tryGrow(requestCopies * message.length)) throw etcdError("RequestTooManyRequests");
+      if (!memory.tryGrow(requestCopies * message.length)) throw tooManyRequests;
       reservedBytes += requestCopies * message.length;
       this.#sink.onMessage(message, 0, message.length);
     } else this.#sink.onMessage(bytes, start, start + length);

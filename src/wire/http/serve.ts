@@ -9,6 +9,7 @@ import {
   logInternalErrors,
   type OnInternalError,
   type RequestHead,
+  reserveOnSocket,
   type StreamReceiver,
 } from "../http2/index.ts";
 import {
@@ -95,7 +96,7 @@ export function http1Server(
     "request",
     serializePipelined((incoming, outgoing) => {
       const { socket } = incoming;
-      const memory = findAccount(socket).reserve({ drop: () => socket.destroy() }, "http");
+      const memory = reserveOnSocket(socket);
       memory.charge(requestStateBytes + findReadAheadBytes(incoming));
       // The reservation lasts until the response closes, because it may still be in the socket when `serve` returns.
       memory.retain();

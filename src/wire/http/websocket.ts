@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream";
 import { PassThrough } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import type { Turns } from "../../platform/base/index.ts";
-import { findAccount, type OnInternalError } from "../http2/index.ts";
+import { type OnInternalError, reserveOnSocket } from "../http2/index.ts";
 import { type HttpRequest, type HttpResponse, isCallError } from "./http-handler.ts";
 import { pieceBytes, requestStateBytes, sendStallMs, websocketMessageBytesMax } from "./limits.ts";
 import { intermediaryField } from "./proxy-protocol.ts";
@@ -48,7 +48,7 @@ export class Websockets {
   begin(request: HttpRequest, { incoming, socket, head }: Upgrade): void {
     this.#server.handleUpgrade(incoming, socket, head, (websocket) => {
       const { onInternalError, turns } = this.#options;
-      const memory = findAccount(socket).reserve({ drop: () => websocket.terminate() }, "http");
+      const memory = reserveOnSocket(socket);
       memory.charge(requestStateBytes);
       websocket.once("close", () => memory.close());
       const body = createBody(websocket, { socket, memory, turns });

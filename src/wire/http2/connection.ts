@@ -470,6 +470,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     this.#timeouts.checkOutput({ hasBacklog: this.#socket.writableNeedDrain, sentFrames: this.#sender.sentFrames });
     for (const stream of [...this.#sender.waitingStreams()]) {
       if (stream.stalledSweeps++ === 0) stream.memory.awaitClient(true);
+      stream.memory.isHeldBack = stream.sendWindowBytes <= 0;
       if (this.#timeouts.isStalled(stream.stalledSweeps)) this.#requests.failStalled(stream);
     }
   }

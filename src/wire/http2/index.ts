@@ -24,7 +24,7 @@ export { RequestHead } from "./request-head.ts";
 export type { RequestHandler } from "./requests.ts";
 export type { ResponseHead } from "./response-head.ts";
 export { Http2Server } from "./server.ts";
-export { findAccount } from "./socket-account.ts";
+export { findAccount, reserveOnSocket } from "./socket-account.ts";
 export {
   Http2Stream,
   type InPlaceBody,

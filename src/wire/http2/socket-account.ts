@@ -1,9 +1,11 @@
 // Connects a client's socket to its account in the memory budget, whichever protocol the socket turns out to use.
 import type { Duplex } from "node:stream";
 import {
+  findDescriptor,
   type MemoryAccount,
   type MemoryBudget,
   type MemoryClient,
+  type Reservation,
   unlimitedBudget,
 } from "../../platform/base/index.ts";
 import { describePeer } from "./peer.ts";
@@ -24,6 +26,10 @@ class SocketClient implements MemoryClient {
     return describePeer(this.#socket).remoteAddress;
   }
 
+  get descriptor(): number | undefined {
+    return findDescriptor(this.#socket);
+  }
+
   drop(): void {
     this.#socket.destroy();
   }
@@ -42,6 +48,12 @@ export function openAccount(socket: Duplex, budget: MemoryBudget): MemoryAccount
 /** A socket that no server has opened an account for, such as one of the metrics listener, is not limited. */
 export function findAccount(socket: Duplex): MemoryAccount {
   return accounts.get(socket) ?? openAccount(socket, unlimitedBudget())!;
+}
+
+/** The reservation of an HTTP/1.1 request or a websocket, which can only be dropped together with its connection. */
+export function reserveOnSocket(socket: Duplex): Reservation {
+  const account = findAccount(socket);
+  return account.reserve(account.connection, "http");
 }
 
 function closeAccount(this: Duplex): void {

@@ -1,10 +1,29 @@
-import { type MemoryAccount, MemoryBudget, type Reservation } from "../index.ts";
+import { type MemoryAccount, MemoryBudget, type Reservation, type TcpSockets } from "../index.ts";
 import { ManualClock } from "./manual-clock.ts";
+
+/** Gives all sockets the same state. */
+export class FakeTcp implements TcpSockets {
+  queuedBytes = 0;
+  transferredBytes = 0;
+  unsentBytesMax = 0;
+  discards = 0;
+  readonly readQueuedBytes = (): number => this.queuedBytes;
+  readonly readTransferredBytes = (): number => this.transferredBytes;
+
+  limitUnsent(_descriptor: unknown, bytesMax: number): void {
+    this.unsentBytesMax = bytesMax;
+  }
+
+  discardOnClose(): void {
+    this.discards++;
+  }
+}
 
 /** A budget on virtual time, and a record of what it drops. Dropped calls release their memory at once. */
 export function testBudget(bytesMax: number, clock: ManualClock = new ManualClock()) {
   const dropped: string[] = [];
-  const budget = new MemoryBudget({ bytesMax, clock });
+  const tcp = new FakeTcp();
+  const budget = new MemoryBudget({ bytesMax, clock, tcp });
   const connect = (address: string, idleBytes = 0): MemoryAccount => {
     const drop = (): void => {
       dropped.push(address);
@@ -24,5 +43,5 @@ export function testBudget(bytesMax: number, clock: ManualClock = new ManualCloc
     reservation.charge(bytes);
     return reservation;
   };
-  return { budget, clock, dropped, connect, call };
+  return { budget, clock, tcp, dropped, connect, call };
 }

@@ -59,6 +59,7 @@ export class RequestBuffer {
     }
     const completeEnd = isLast || this.#state === "passing" ? end : this.#findCompleteEnd(bytes, start, end);
     if (isLast || completeEnd > start) {
+      this.#client.memory.refuse = undefined;
       this.#flush();
       this.#sink.onRequestData(bytes, start, completeEnd, isLast);
     }
@@ -114,6 +115,7 @@ export class RequestBuffer {
       this.#append(bytes, this.#buffer.length);
       return;
     }
+    if (this.#isSingle) this.#client.memory.refuse = () => this.#reject();
     // The length is known only after the whole prefix.
     const leftBytes = this.#prefixSeen === prefixBytes ? this.#leftBytes : 0;
     // Growing by a quarter at least keeps copying linear for a body of many small messages.
@@ -130,8 +132,7 @@ export class RequestBuffer {
     try {
       await memory.grow(length - this.#buffer.length);
     } catch {
-      this.#state = "rejected";
-      this.#sink.onNoMemory();
+      this.#reject();
       return;
     }
     if (this.#client.isClosed) return;
@@ -139,6 +140,11 @@ export class RequestBuffer {
     memory.shrink(deferred.length * deferredChunkBytes);
     this.#append(bytes, length);
     for (const chunk of deferred) this.push(...chunk);
+  }
+
+  #reject(): void {
+    this.#state = "rejected";
+    this.#sink.onNoMemory();
   }
 
   /** @param length - the new capacity of the buffer, for which memory is already reserved */

@@ -10,7 +10,7 @@ import {
   wholeLines,
   writeLine,
 } from "../../../wire/http/index.ts";
-import { findAccount, type OnInternalError } from "../../../wire/http2/index.ts";
+import { type OnInternalError, reserveOnSocket } from "../../../wire/http2/index.ts";
 import { httpLimits } from "../limits.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { pairHeaders } from "./forwarded-headers.ts";
@@ -154,7 +154,7 @@ function pipeLines(response: IncomingMessage, outgoing: ServerResponse, memory: 
 }
 
 function reserveUntilClosed(socket: Duplex, user: Duplex | ServerResponse): Reservation {
-  const memory = findAccount(socket).reserve({ drop: () => socket.destroy() }, "http");
+  const memory = reserveOnSocket(socket);
   if (socket.destroyed) memory.close();
   else user.once("close", () => memory.close());
   return memory;
