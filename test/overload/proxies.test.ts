@@ -2,37 +2,19 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { startProxiedMember } from "../proxy/grpc/support/proxied-member.ts";
-import { startProxiedServer } from "../proxy/reverse/support/proxied-server.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import type { CallError, EtcdClient } from "../support/etcd-client.ts";
-import { getText } from "../support/get-text.ts";
 import { connectHttp2, framed, openGrpc } from "../support/raw-grpc.ts";
+import { budgetBytes, startWithSmallBudget } from "./small-budget.ts";
 
 const { DeleteRangeRequest, PutRequest, RangeRequest, WatchCreateRequest, WatchRequest } = etcdserverpb;
 const { DeleteRange, Put, Range, RangeStream } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
 
-const budgetBytes = 16 * 2 ** 20;
-const flags = [`--client-memory-bytes=${budgetBytes}`];
 const all = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
 const value = Buffer.alloc(1_000_000, "v");
-
-async function start(t: TestContext, kind: "reverse" | "gRPC") {
-  const { client, endpoint } =
-    kind === "reverse"
-      ? (await startProxiedServer(t, "appliance", { proxyArgs: flags })).proxy
-      : await startProxiedMember(t, flags).then(({ client, address }) => ({ client, endpoint: address }));
-  /** The sum of the series whose names begin like this. */
-  const metric = async (name: string): Promise<number> => {
-    const page = await getText(`http://${endpoint}${kind === "gRPC" ? "/proxy" : ""}/metrics`);
-    const lines = page!.body.split("\n").filter((line) => line.startsWith(`etcd_client_memory_${name}`));
-    return lines.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
-  };
-  return { client, endpoint, metric };
-}
 
 async function fill(client: EtcdClient, count: number): Promise<void> {
   for (let n = 0; n < count; n++) await client.ask(Put, PutRequest.create({ key: Buffer.from(`k${n}`), value }));
@@ -48,7 +30,7 @@ function firstEvents(client: EtcdClient, startRevision: number): Promise<etcdser
 
 for (const kind of ["reverse", "gRPC"] as const) {
   test(`a ${kind} proxy passes on responses above its budget, and drops those that are not read`, async (t) => {
-    const { client, endpoint, metric } = await start(t, kind);
+    const { client, endpoint, metric } = await startWithSmallBudget(t, kind);
     await fill(client, 30);
     const session = connect(`http://${endpoint}`, { settings: { initialWindowSize: 0 } }).on("error", () => {});
     t.after(() => session.destroy());
@@ -66,7 +48,7 @@ for (const kind of ["reverse", "gRPC"] as const) {
   });
 
   test(`at a ${kind} proxy, a large write takes the memory of uploads that have stalled`, async (t) => {
-    const { client, endpoint, metric } = await start(t, kind);
+    const { client, endpoint, metric } = await startWithSmallBudget(t, kind);
     const session = connectHttp2(t, endpoint);
     const request = PutRequest.create({ key: all.key, value });
     for (let n = 0; n < 16; n++) openGrpc(session, Put.path).write(framed(PutRequest.encode(request)).subarray(0, 100));
@@ -76,7 +58,7 @@ for (const kind of ["reverse", "gRPC"] as const) {
   });
 
   test(`a ${kind} proxy charges watchers until they are cancelled`, async (t) => {
-    const { client, metric } = await start(t, kind);
+    const { client, metric } = await startWithSmallBudget(t, kind);
     const stream = client.stream(Watch).on("error", () => {});
     t.after(() => stream.cancel());
     const exchange = async (fields: Partial<etcdserverpb.WatchRequest>): Promise<void> => {
@@ -96,7 +78,7 @@ for (const kind of ["reverse", "gRPC"] as const) {
 }
 
 test("a gRPC proxy joins the events of a revision, and fails the watch if they exceed its memory", async (t) => {
-  const { client } = await start(t, "gRPC");
+  const { client } = await startWithSmallBudget(t, "gRPC");
   const deleteAll = async () => (await client.ask(DeleteRange, DeleteRangeRequest.create(all))).header!.revision;
   await fill(client, 4);
   const joined = await firstEvents(client, await deleteAll());
@@ -108,7 +90,7 @@ test("a gRPC proxy joins the events of a revision, and fails the watch if they e
 
 for (const kind of ["reverse", "gRPC"] as const) {
   test(`a ${kind} proxy responds once to each of a burst of renewals and of watch requests`, async (t) => {
-    const { endpoint } = await start(t, kind);
+    const { endpoint } = await startWithSmallBudget(t, kind);
     const session = connectHttp2(t, endpoint);
     const ids = Array.from({ length: 700 }, (_, n) => BigInt(n + 1));
     const exchange = async (path: string, requests: readonly Buffer[]): Promise<Buffer[]> => {
