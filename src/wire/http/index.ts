@@ -9,6 +9,7 @@ export { readBody } from "./body-memory.ts";
 export { errorResponse } from "./gateway/errors.ts";
 export { jsonGateway } from "./gateway/gateway.ts";
 export { routes as gatewayRoutes } from "./gateway/routes.ts";
+export { allowHalfClose } from "./half-close.ts";
 export {
   type HttpEndpoints,
   type HttpHandler,

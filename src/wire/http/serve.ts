@@ -12,6 +12,7 @@ import {
   reserveOnSocket,
   type StreamReceiver,
 } from "../http2/index.ts";
+import { allowHalfClose } from "./half-close.ts";
 import {
   type HttpEndpoints,
   type HttpHandler,
@@ -96,6 +97,7 @@ export function http1Server(
     "request",
     serializePipelined((incoming, outgoing) => {
       const { socket } = incoming;
+      allowHalfClose(server, outgoing);
       const memory = reserveOnSocket(socket);
       memory.charge(requestStateBytes + findReadAheadBytes(incoming));
       // The reservation lasts until the response closes, because it may still be in the socket when `serve` returns.

@@ -57,12 +57,25 @@ test("a request with conflicting lengths is rejected", async () => {
 
 test("a client that half-closes its connection gets its response, but no stream", async () => {
   const { socket, closed } = rawConnection(server.endpoint);
-  socket.end(`${postHead("/v3/kv/range", `Content-Length: ${range.length}`)}${range}`);
-  assert.match(await closed(), /^HTTP\/1.1 200 OK[\s\S]*\}\}$/);
+  const post = (path: string) => `${postHead(path, `Content-Length: ${range.length}`)}${range}`;
+  socket.end(post("/v3/kv/put") + post("/v3/kv/deleterange"));
+  assert.match(await closed(), /^HTTP\/1.1 200 OK[\s\S]*HTTP\/1.1 200 OK[\s\S]*"deleted":"1"\}$/);
   const watching = rawConnection(server.endpoint);
   const watch = `{"create_request":${range}}`;
   watching.socket.end(`${postHead("/v3/watch", `Content-Length: ${watch.length}`)}${watch}`);
-  await watching.closed();
+  assert.match(await watching.closed(), /^HTTP\/1.1 (200|499) /);
+  await waitForMetric(watchers, 0);
+});
+
+test("a client that half-closes its connection does not wait for a lock", async () => {
+  for (const ID of [1, 2]) {
+    await requestJson(server.endpoint, { path: "/v3/lease/grant", body: JSON.stringify({ ID, TTL: 600 }) });
+  }
+  const lock = (lease: number) => JSON.stringify({ name: "bA==", lease });
+  await requestJson(server.endpoint, { path: "/v3/lock/lock", body: lock(1) });
+  const { socket, closed } = rawConnection(server.endpoint);
+  socket.end(`${postHead("/v3/lock/lock", `Content-Length: ${lock(2).length}`)}${lock(2)}`);
+  assert.match(await closed(), /^HTTP\/1.1 499 /);
   await waitForMetric(watchers, 0);
 });
 

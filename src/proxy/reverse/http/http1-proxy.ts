@@ -2,6 +2,7 @@ import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from 
 import { type Duplex, Readable, Writable } from "node:stream";
 import { Holding, type Reservation } from "../../../platform/base/index.ts";
 import {
+  allowHalfClose,
   type HttpResponse,
   isWebsocket,
   onClientGone,
@@ -68,6 +69,7 @@ export class Http1Proxy extends Server {
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    allowHalfClose(this, outgoing);
     const memory = reserveUntilClosed(incoming.socket, outgoing);
     const request = this.#request(incoming, memory);
     const result = await this.#proxy.reply({ ...request, onGone: onClientGone(incoming, outgoing) });
