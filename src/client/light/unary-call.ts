@@ -24,6 +24,7 @@ export interface BodySink {
 export interface BodyFlow {
   /** Returns bytes to the stream's flow control window, so that the server can send more. */
   readonly consume: (bytes: number) => void;
+  readonly resizeWindow: (byBytes: number) => void;
   readonly cancel: () => void;
 }
 
@@ -157,6 +158,7 @@ class UnaryCall implements ResponseReceiver {
     this.#chunks = [];
     sink.begin({
       consume: (bytes) => this.#stream.consume(bytes),
+      resizeWindow: (byBytes) => this.#stream.resizeWindow(byBytes),
       cancel: () => this.#fail("context canceled", Status.cancelled),
     });
     sink.push(first);

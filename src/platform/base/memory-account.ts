@@ -33,7 +33,7 @@ export interface MemoryClient extends MemoryHolder {
 
 /** The part of the budget that accounts and reservations use. `MemoryBudget` documents the methods. */
 export interface SharedBudget {
-  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "after">;
   readonly tcp: TcpSockets | undefined;
   readonly isShort: boolean;
   readonly unsentBytesMax: number;
@@ -41,6 +41,7 @@ export interface SharedBudget {
   admits(reservation: Reservation, bytes: number): boolean;
   tolerates(reservation: Reservation, bytes: number): boolean;
   wait(reservation: Reservation, bytes: number): Promise<void>;
+  lendWindow(heldBytes: number, wantedBytes: number): number;
   forget(account: MemoryAccount): void;
 }
 

@@ -77,6 +77,7 @@ export class MemoryBudget implements SharedBudget {
   #bytesMax: number;
   #bytes = 0;
   #connectionBytes = 0;
+  #lentBytes = 0;
   #isSettleDue = false;
   #timer: Timer | undefined;
 
@@ -142,6 +143,18 @@ export class MemoryBudget implements SharedBudget {
     this.#connectionBytes += idleBytes;
     account.connection.charge(idleBytes);
     return account;
+  }
+
+  /**
+   * Replaces a loan for a flow-control window, and returns its new size. Loans are not counted as used, because data is
+   * charged when it arrives. They total at most a quarter of the budget, and each leaves half of the rest to others.
+   */
+  lendWindow(heldBytes: number, wantedBytes: number): number {
+    this.#lentBytes -= heldBytes;
+    const roomBytes = this.isShort ? 0 : Math.max(0, this.#bytesMax / 4 - this.#lentBytes);
+    const bytes = Math.min(wantedBytes, Math.floor(roomBytes / 2));
+    this.#lentBytes += bytes;
+    return bytes;
   }
 
   // The following methods are meant only for accounts and reservations.

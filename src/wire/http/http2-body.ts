@@ -1,17 +1,17 @@
 import { Readable } from "node:stream";
 import { Queue } from "../../platform/base/index.ts";
-import type { HeaderPair, Http2Stream } from "../http2/index.ts";
+import { type HeaderPair, type Http2Stream, WindowTuner } from "../http2/index.ts";
 
 /** The body of an HTTP/2 request. Reading it lets the client send more. */
 export class Http2Body extends Readable {
-  readonly #stream: Http2Stream;
+  readonly #window: WindowTuner;
   readonly #chunks = new Queue<Buffer>();
   #isWhole: boolean;
   #isWanted = false;
 
   constructor(stream: Http2Stream, isWhole: boolean) {
     super();
-    this.#stream = stream;
+    this.#window = new WindowTuner(stream, { memory: stream.memory });
     this.#isWhole = isWhole;
   }
 
@@ -30,7 +30,7 @@ export class Http2Body extends Readable {
     while (this.#isWanted) {
       const chunk = this.#chunks.shift();
       if (chunk === undefined) break;
-      this.#stream.consume(chunk.length);
+      this.#window.consume(chunk.length);
       this.#isWanted = this.push(chunk);
     }
     if (this.#isWanted && this.#isWhole) {

@@ -33,3 +33,4 @@ export {
   type StreamHost,
   type StreamReceiver,
 } from "./stream.ts";
+export { WindowTuner } from "./window-tuner.ts";

@@ -211,6 +211,12 @@ export class Http2Stream implements MemoryHolder {
     this.#host.expect?.(this, bytes);
   }
 
+  /** Changes the size of the receive window. It shrinks only as the peer uses up what it was granted. */
+  resizeWindow(byBytes: number): void {
+    this.consumedBytes += byBytes;
+    this.consume(0);
+  }
+
   /** Implements `MemoryHolder`. */
   drop(): void {
     this.#host.drop?.(this);

@@ -1,9 +1,9 @@
 // Reads a member's response only as fast as the proxy's client consumes it. Bytes are returned to the stream's flow
 // control window when they are consumed, so a slow client applies backpressure to the member.
 import type { BodyFlow, BodySink } from "../../../client/light/index.ts";
-import { etcdError, type Reservation } from "../../../platform/base/index.ts";
+import { etcdError, type MonotonicMs, type Reservation } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
-import type { PullSource } from "../../../wire/http2/index.ts";
+import { type PullSource, WindowTuner } from "../../../wire/http2/index.ts";
 
 const prefixBytes = 5;
 
@@ -19,13 +19,15 @@ export class ResponseBody implements BodySink {
   readonly aboveBytes: number;
   readonly #options: BodyOptions;
   readonly #chunks: Buffer[] = [];
-  #flow: BodyFlow | undefined;
+  readonly #startMs: MonotonicMs;
+  #flow: WindowTuner | undefined;
   #end: { readonly error: unknown } | undefined;
   #wake: (() => void) | undefined;
 
   constructor(options: BodyOptions) {
     this.#options = options;
     this.aboveBytes = options.aboveBytes;
+    this.#startMs = options.memory.account.budget.clock.monotonicMs();
   }
 
   /** Whether the response has begun to arrive. After that, the call cannot be retried. */
@@ -36,8 +38,10 @@ export class ResponseBody implements BodySink {
   // The connection to the member calls the following methods.
 
   begin(flow: BodyFlow): void {
-    this.#flow = flow;
-    this.#options.memory.onceClosed(flow.cancel);
+    const { memory } = this.#options;
+    const roundTripMs = memory.account.budget.clock.monotonicMs() - this.#startMs;
+    this.#flow = new WindowTuner(flow, { memory, roundTripMs });
+    memory.onceClosed(flow.cancel);
     this.#options.onBegin();
   }
 

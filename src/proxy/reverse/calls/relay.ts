@@ -1,5 +1,5 @@
 // Common to all proxied requests: backpressure in both directions, and waiting when no member is available.
-import { Holding, StatusCode } from "../../../platform/base/index.ts";
+import { Holding, type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import { classifyCall } from "../../../wire/grpc/index.ts";
 import {
   ErrorCode,
@@ -7,6 +7,7 @@ import {
   type ResponseHead,
   type ResponseReceiver,
   type StreamReceiver,
+  WindowTuner,
 } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import { takesSingleRequest } from "../methods.ts";
@@ -18,7 +19,7 @@ import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 /** A client's request, which may be sent to several members in turn. */
 export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> implements StreamReceiver, RequestSink {
   protected readonly start: CallStart;
-  protected readonly client: Http2Stream;
+  readonly client: Http2Stream;
   protected readonly deps: CallDeps;
   protected readonly requestBuffer: RequestBuffer;
   /** The request's stream to the current member. */
@@ -117,6 +118,7 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
 
 /** The client side of a relay, as seen by the member side. */
 interface ClientSide {
+  readonly client: Http2Stream;
   memberDrained(): void;
 }
 
@@ -129,10 +131,13 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
   protected isOver = false;
   /** The bytes received from the member that were not yet returned to its flow control window. */
   #owedBytes = 0;
+  readonly #startMs: MonotonicMs;
+  #window: WindowTuner | undefined;
 
   constructor(relay: Owner, upstream: Upstream, deps: CallDeps) {
     this.relay = relay;
     this.upstream = upstream;
+    this.#startMs = deps.clock.monotonicMs();
     this.deps = deps;
   }
 
@@ -150,7 +155,7 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
   returnOwed(): void {
     const bytes = this.#owedBytes;
     this.#owedBytes = 0;
-    this.member.consume(bytes);
+    this.#window?.consume(bytes);
   }
 
   cancel(): void {
@@ -161,7 +166,11 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
 
   /** Returns forwarded bytes to the member's flow control window, or defers that while the client's queue is full. */
   protected passed(bytes: number, isClientDrained: boolean): void {
-    if (isClientDrained) this.member.consume(bytes);
+    this.#window ??= new WindowTuner(this.member, {
+      memory: this.relay.client.memory,
+      roundTripMs: this.deps.clock.monotonicMs() - this.#startMs,
+    });
+    if (isClientDrained) this.#window.consume(bytes);
     else this.#owedBytes += bytes;
   }
 

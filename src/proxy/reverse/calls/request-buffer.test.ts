@@ -13,7 +13,8 @@ function prefix(length: number): Buffer {
 
 function setUp({ isSingle }: { readonly isSingle: boolean }) {
   const account = { consumedBytes: 0, memory: unlimitedReservation() };
-  const client: Pick<Http2Stream, "memory" | "consume"> = {
+  const client: Pick<Http2Stream, "memory" | "consume" | "expect"> = {
+    expect() {},
     memory: account.memory,
     consume(bytes) {
       account.consumedBytes += bytes;

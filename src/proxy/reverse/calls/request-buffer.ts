@@ -153,6 +153,7 @@ export class RequestBuffer {
       const larger = Buffer.allocUnsafe(length);
       this.#buffer.copy(larger, 0, 0, this.#filled);
       this.#buffer = larger;
+      this.#client.expect(length - this.#filled);
     }
     this.#filled += bytes.copy(this.#buffer, this.#filled);
     this.#client.consume(bytes.length);
