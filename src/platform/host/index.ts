@@ -21,6 +21,7 @@ export { findStoreDisk, isOccupied, isPinned, isReservedName, listPinned } from 
 export { MemberLayout, type MemberLocation, separateWalDir } from "./member-layout.ts";
 export * from "./member-paths.ts";
 export { memoryLimitBytes } from "./memory.ts";
+export { hasSpareMemory } from "./memory-pressure.ts";
 export { exportConditions } from "./metrics/export-conditions.ts";
 export { Counter, Histogram } from "./metrics/instruments.ts";
 export { internalErrorReporter, surviveUncaughtErrors } from "./metrics/internal-errors.ts";

@@ -22,6 +22,12 @@ export function readExcessBytes(): number {
   );
 }
 
+/** Whether half of the memory limit is free. That is more than the default budget for clients. */
+export function hasSpareMemory(): boolean {
+  const anonymousBytes = readAnonymousBytes();
+  return anonymousBytes > 0 && anonymousBytes + readSocketBytes() < memoryLimitBytes() / 2;
+}
+
 /** Returns 0 if there is no procfs, or no free descriptor to read it with. */
 function readAnonymousBytes(): number {
   try {

@@ -1,5 +1,5 @@
 import { etcdVersion, isFeatureEnabled, type Settings } from "../../platform/config/index.ts";
-import { memoryLimitBytes } from "../../platform/host/index.ts";
+import { hasSpareMemory, memoryLimitBytes } from "../../platform/host/index.ts";
 import type { FoundCluster } from "../bootstrap/index.ts";
 import type { MemberOptions } from "../core/index.ts";
 import { cacheSizes } from "./cache-sizes.ts";
@@ -38,6 +38,7 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
     watchProgressNotifyMs: settings.watchProgressNotifyIntervalMs,
     warnApplyMs: settings.warningApplyDurationMs,
     ...cacheSizes(memoryLimitBytes()),
+    hasSpareMemory,
     leaseCheckpoint: settings.enableLeaseCheckpoint,
     leaseCheckpointPersist: settings.enableLeaseCheckpointPersist,
     prioritizesRevocations: isFeatureEnabled(settings, "PriorityRequest"),

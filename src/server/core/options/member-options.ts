@@ -50,6 +50,8 @@ export interface MemberOptions {
    * etcd limits only their number, although each of its 105,000 entries may have 1.5 MB.
    */
   readonly logBytesMax: number;
+  /** While this returns true, more entries than `logBytesMax` are kept for lagging members. @default never */
+  readonly hasSpareMemory?: () => boolean;
   /** Changes that are applied but not in the backend; beyond this size, applying waits for the disk. */
   readonly backendBacklogBytesMax: number;
   /**

@@ -12,12 +12,13 @@ const three = { ...emptyConfState, voters: [1n, 2n, 3n] };
 const alone = { ...emptyConfState, voters: [1n] };
 
 /** A log whose entries all have the same size; the last one is applied. */
-function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 } = {}) {
+function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4, bytesMax = logBytesMax } = {}) {
   const steps: string[] = [];
   const failures: unknown[] = [];
   let recorded: Snapshot | undefined;
   const deps = {
     holdsLog: false,
+    hasSpareMemory: false,
     lastIndex: 0,
     base: 0,
     saveError: undefined as Error | undefined,
@@ -75,7 +76,15 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
       holdsLog: () => deps.holdsLog,
       failed: (error) => failures.push(error),
     },
-    { snapshotEntries, catchUpEntries, logBytesMax, snapshotsKept: 5, walsKept: 5, lastSnapshotIndex: 0 },
+    {
+      snapshotEntries,
+      catchUpEntries,
+      logBytesMax: bytesMax,
+      hasSpareMemory: () => deps.hasSpareMemory,
+      snapshotsKept: 5,
+      walsKept: 5,
+      lastSnapshotIndex: 0,
+    },
   );
   const apply = async (index: number, confState = three): Promise<void> => {
     deps.lastIndex = Math.max(deps.lastIndex, index);
@@ -208,4 +217,16 @@ test("a log replaced by a leader's snapshot meanwhile is not changed", async () 
   snapshots.applied({ index: 505, term: 1, confState: three });
   await snapshots.settled();
   assert.equal(deps.base, 500, "the next one is due ten entries behind the leader's");
+});
+
+test("four times as much is kept for a lagging member, but only while memory is spare", async () => {
+  const { apply, deps } = makeWorld({ entryBytes: mib, snapshotEntries: 1_000, bytesMax: 20 * mib });
+  const countKeptAt = (index: number) => apply(index).then(() => index - deps.base);
+  deps.hasSpareMemory = true;
+  assert.deepEqual(
+    [await countKeptAt(80), await countKeptAt(81), await countKeptAt(82), await countKeptAt(120)],
+    [80, 10, 11, 49],
+  );
+  deps.hasSpareMemory = false;
+  assert.equal(await countKeptAt(121), 10);
 });

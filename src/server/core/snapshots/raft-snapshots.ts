@@ -29,6 +29,7 @@ interface RaftSnapshotsOptions {
   readonly catchUpEntries: number;
   /** See `MemberOptions`. Twice as much is kept while a member that receives a snapshot needs the entries after it. */
   readonly logBytesMax: number;
+  readonly hasSpareMemory?: () => boolean;
   /** `--max-snapshots` and `--max-wals`: files kept; 0 keeps all. */
   readonly snapshotsKept: number;
   readonly walsKept: number;
@@ -51,6 +52,8 @@ const aloneEntries = 1_000;
 const tailShare = 1 / 128;
 /** A snapshot is also due after entries of this size, which bounds the time and the memory of a start. */
 const snapshotBytes = 32 << 20;
+/** With spare memory, the log may grow to this multiple of `logBytesMax`. A snapshot would send all data again. */
+const spareLog = { factor: 4, bytesMax: 256 << 20 };
 
 const noData = Buffer.alloc(0);
 
@@ -73,6 +76,8 @@ export class RaftSnapshots {
   #bytesAtSnapshot = 0;
   /** The smallest size of the in-memory log since the entries that all members have were last dropped. */
   #bytesAtTrim = 0;
+  /** Measured at each such step, as it takes system calls. */
+  #hasSpareMemory = false;
 
   constructor(deps: RaftSnapshotsDeps, options: RaftSnapshotsOptions) {
     this.#deps = deps;
@@ -149,7 +154,7 @@ export class RaftSnapshots {
   /** Keeps the entries in memory within their limits. A member that joins later receives the state as a snapshot. */
   #trim(position: AppliedPosition): void {
     const { raft, holdsLog } = this.#deps;
-    const { logBytesMax } = this.#options;
+    const { logBytesMax, hasSpareMemory } = this.#options;
     const alone = isAlone(position.confState);
     if (alone && position.index - raft.firstIndex >= 2 * aloneEntries) {
       this.#forget(position, position.index - aloneEntries);
@@ -159,7 +164,9 @@ export class RaftSnapshots {
     if (raft.logBytes > this.#bytesAtTrim + tailBytes) {
       this.#forget(position, Math.min(alone ? position.index : raft.replicatedIndex, raft.indexBefore(tailBytes)));
       this.#bytesAtTrim = raft.logBytes;
+      this.#hasSpareMemory = raft.logBytes > logBytesMax / 2 && hasSpareMemory?.() === true;
     }
+    if (this.#hasSpareMemory && raft.logBytes <= Math.min(spareLog.factor * logBytesMax, spareLog.bytesMax)) return;
     if (raft.logBytes > (holdsLog() ? 2 : 1) * logBytesMax) this.#forget(position, raft.indexBefore(logBytesMax / 2));
   }
 
