@@ -39,18 +39,6 @@ test("an acknowledgement frees every message at or below it", () => {
   assert.equal(inflights.count, 1);
 });
 
-test("making room frees only as many of the oldest messages as necessary", () => {
-  const inflights = window(3);
-  inflights.makeRoom();
-  for (const index of [2, 4, 7]) inflights.add(index, 0);
-  inflights.makeRoom();
-  assert.equal(inflights.count, 2);
-  inflights.freeUpTo(4);
-  inflights.add(8, bytesMax);
-  inflights.makeRoom();
-  assert.equal(inflights.count, 0);
-});
-
 test("the ring behaves like a list, however it grows and wraps", () => {
   const step = fc.record({ add: fc.boolean(), by: fc.nat(3), bytes: fc.nat(bytesMax) });
   const steps = fc.array(step, { maxLength: 200 });

@@ -52,11 +52,6 @@ export class Inflights {
     while (this.#count > 0 && this.#ring[this.#start * slotNumbers]! <= index) this.#freeFirst();
   }
 
-  /** Frees just enough of the oldest appends to let one more through. */
-  makeRoom(): void {
-    while (this.full) this.#freeFirst();
-  }
-
   #freeFirst(): void {
     this.#bytes -= this.#ring[this.#start * slotNumbers + 1]!;
     this.#start = (this.#start + 1) % this.#slots;

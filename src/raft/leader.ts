@@ -96,11 +96,8 @@ function handleHeartbeatResponse(
   const { progress } = response;
   const { from, context } = response.message;
   progress.recentActive = true;
-  progress.resumeProbe();
-  // If all appends in a full window were lost, no acknowledgement would ever free it. Allow one more append.
-  if (progress.state.kind === "replicate") progress.state.inflights.makeRoom();
   if (progress.match < core.log.lastIndex || progress.state.kind === "probe") {
-    maybeSendAppend(core, { to: from, progress, evenIfEmpty: true });
+    maybeSendAppend(core, { to: from, progress, evenIfEmpty: true, evenIfPaused: true });
   }
   if (context !== undefined && context.length > 0) {
     acknowledgeReads(core, leader, { id: from, context });

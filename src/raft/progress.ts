@@ -3,7 +3,7 @@ import { Inflights, type InflightsLimits } from "./inflights.ts";
 
 /** How the leader sends to one follower. */
 type ProgressState =
-  /** The follower's last matching entry is unknown: one append per heartbeat until it responds. */
+  /** The follower's last matching entry is unknown: one append, then an empty one per heartbeat until it responds. */
   | { readonly kind: "probe"; paused: boolean }
   /** Appends are pipelined, up to the inflight limit. */
   | { readonly kind: "replicate"; readonly inflights: Inflights }
@@ -75,7 +75,7 @@ export class Progress {
     this.#state = { kind: "probe", paused: false };
   }
 
-  /** Pauses probing until the follower responds to the append or the next heartbeat. */
+  /** Pauses probing until the follower responds to an append. */
   pauseProbe(): void {
     if (this.#state.kind === "probe") this.#state.paused = true;
   }

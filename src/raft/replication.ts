@@ -47,6 +47,11 @@ interface AppendTarget {
   readonly to: bigint;
   readonly progress: Progress;
   readonly evenIfEmpty: boolean;
+  /**
+   * A paused follower gets an append without entries, whose response shows whether those in flight were lost. Entries
+   * would pile up on a link that is merely slow.
+   */
+  readonly evenIfPaused?: boolean;
 }
 
 /**
@@ -56,11 +61,12 @@ interface AppendTarget {
 export function maybeSendAppend(core: Core, target: AppendTarget): boolean {
   const { to, progress } = target;
   const { log } = core;
-  if (progress.paused) return false;
+  const { paused } = progress;
+  if (paused && (target.evenIfPaused !== true || progress.state.kind === "snapshot")) return false;
   const prevIndex = progress.next - 1;
   const prevTerm = log.term(prevIndex);
   if (prevTerm === undefined) return maybeSendSnapshot(core, to, progress);
-  const hasEntries = progress.next <= log.lastIndex;
+  const hasEntries = !paused && progress.next <= log.lastIndex;
   if (!hasEntries && !target.evenIfEmpty) return false;
   const entries = hasEntries ? log.slice(progress.next, log.lastIndex + 1, core.settings.messageBytesMax) : [];
   const lastIndex = prevIndex + entries.length;

@@ -73,3 +73,11 @@ test("a slow member gets everything, in order, once it reads", async (t) => {
   );
   assert.deepEqual(one.unreachable, []);
 });
+
+test("repeated empty appends do not fill the queue of a slow member", async (t) => {
+  const one = await TestPeer.start(t, 1n);
+  await startHungReader(t, one, "msgapp");
+  one.transport.send(Array.from({ length: 32 }, (_, i) => append(i, [large], { to: 3n })));
+  for (let i = 0; i < 2 * streamQueueMessagesMax; i++) one.transport.send([append(32, [], { to: 3n })]);
+  assert.deepEqual(one.unreachable, []);
+});

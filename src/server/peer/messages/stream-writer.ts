@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
-import type { Message } from "../../../raft/index.ts";
+import { type Message, MessageType } from "../../../raft/index.ts";
 import { estimatedBytes } from "../codec/message.ts";
 import type { StreamEncoder } from "../codec/msgapp.ts";
 import {
@@ -78,6 +78,8 @@ export class StreamWriter {
 
   /** Queues a message. The stream must be open. Returns false, and drops the message, if the queue is full. */
   add(message: Message): boolean {
+    const last = this.#queue.at(-1);
+    if (last !== undefined && supersedes(message, last)) this.#queueBytes -= estimatedBytes(this.#queue.pop()!);
     const bytes = estimatedBytes(message);
     if (this.#queue.length >= streamQueueMessagesMax || this.#queueBytes + bytes > streamQueueBytesMax) {
       return false;
@@ -155,6 +157,15 @@ export class StreamWriter {
     response.destroy();
     this.#options.onClosed(reason, lost);
   }
+}
+
+/**
+ * A lagging follower gets an empty append for each heartbeat, and so for each round of linearizable reads. They would
+ * overflow the queue of a slow link, and raft would then send everything in it again.
+ */
+function supersedes(next: Message, last: Message): boolean {
+  const areAppends = last.type === MessageType.app && next.type === MessageType.app;
+  return areAppends && last.entries.length === 0 && last.index === next.index && last.term === next.term;
 }
 
 // A chunk of a body in chunked coding (RFC 9112, 7.1): its size in hexadecimal digits, CRLF, the bytes, CRLF.
