@@ -19,6 +19,8 @@ export const proxyLimits = {
   eventBytes: 600,
   /** Larger responses are charged to their client as they arrive. */
   smallResponseBytes: 16 * kib,
+  /** The flow-control window for events from a member: 40 MB/s at a round trip of 100 ms. */
+  watchWindowBytes: 4 * mib,
   /** While a client's connection holds more than this, its new calls use the bulk connection to the member. */
   lightClientBytesMax: 256 * kib,
   /** The share of the memory budget for the events of one revision, which are then encoded again. */

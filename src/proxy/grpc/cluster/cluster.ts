@@ -284,7 +284,8 @@ export class Cluster {
       endpoints,
       tls: resolveClientSettings(options).tls,
       lanes: { common: light(), renewals: light(), bulk: light(), bulkRenewals: light() },
-      streams: new Client(options),
+      // grpc-js has one fixed window. It can be large, because watch streams are read without backpressure.
+      streams: new Client({ ...options, streamWindowBytes: proxyLimits.watchWindowBytes }),
       calls: 0,
     };
   }
