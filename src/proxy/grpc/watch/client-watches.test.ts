@@ -30,6 +30,7 @@ function scriptedHub(clock: ManualClock) {
   const cluster = {
     hold: () => ({ client: { stream }, release: ignore }),
     callOptions: ignore,
+    endpoints: [],
     latest: { noteHeader: ignore },
   };
   const metrics = { shared: ignore, repeated: ignore };
