@@ -44,6 +44,8 @@ export class InputPacer {
   #framesLeft: number;
   #uncheckedFrames = 0;
   #beganMs: MonotonicMs = 0;
+  /** The thread's CPU time when the turn began. It is read only if the previous turn was used up. */
+  #beganCpuMs: number | undefined;
   #isHeavy = false;
   #isWaiting = false;
   #isResetDue = false;
@@ -68,6 +70,7 @@ export class InputPacer {
   push(chunk: Buffer): void {
     if (!this.#isWaiting && this.#turns.admits()) {
       this.#beganMs = this.#clock.monotonicMs();
+      this.#beganCpuMs = undefined;
       this.#read(chunk);
       this.#endTurn();
       return;
@@ -85,9 +88,18 @@ export class InputPacer {
     this.#framesLeft -= 1 + Math.floor(bytes / countedFrameBytes);
     if (++this.#uncheckedFrames === framesPerCheck) {
       this.#uncheckedFrames = 0;
-      if (this.#clock.monotonicMs() - this.#beganMs >= turnMs) this.#framesLeft = 0;
+      if (this.#isTimeUp()) this.#framesLeft = 0;
     }
     return this.#framesLeft > 0;
+  }
+
+  /**
+   * Waiting for a CPU does not use up a turn. On a busy host, each iteration of the event loop would otherwise serve
+   * only a few requests, and the backlog would grow.
+   */
+  #isTimeUp(): boolean {
+    if (this.#clock.monotonicMs() - this.#beganMs < turnMs) return false;
+    return this.#beganCpuMs === undefined || this.#clock.cpuMs!() - this.#beganCpuMs >= turnMs;
   }
 
   #read(chunk: Buffer): void {
@@ -121,6 +133,7 @@ export class InputPacer {
     this.#isWaiting = false;
     this.#framesLeft = this.#turnFrames;
     this.#beganMs = this.#clock.monotonicMs();
+    this.#beganCpuMs = this.#isHeavy ? this.#clock.cpuMs?.() : undefined;
     while (this.#framesLeft > 0 && !this.#input.isOver && this.#unread.length > 0) {
       const chunk = this.#unread.shift()!;
       this.#unreadBytes -= chunk.length;
