@@ -8,11 +8,11 @@ export const heartbeatTicksDefault = 1;
 export const inflightMessagesMax = 512;
 
 /**
- * Entry bytes in flight to one follower; the last append may exceed it. Without it a follower that is far behind would
- * be sent hundreds of megabytes at once: more than a transport can queue, and what it drops has to be sent again. raft:
+ * Entry bytes in flight to one follower; the last append may exceed it. It is twice the largest TCP send buffer that
+ * Linux uses by default. More would only wait in the transport, and be sent twice if a reconnection reorders it. raft:
  * MaxInflightBytes, which etcd leaves unlimited.
  */
-export const inflightBytesMax = 32 * 1024 * 1024;
+export const inflightBytesMax = 8 * 1024 * 1024;
 
 /** Entry bytes in one append. etcd server `maxSizePerMsg`. One entry is always sent, however large. */
 export const messageBytesMax = 1024 * 1024;

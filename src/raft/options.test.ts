@@ -12,7 +12,7 @@ test("the defaults are those of an etcd server", () => {
     [10, 1, true, true],
   );
   assert.deepEqual([settings.inflightMessagesMax, settings.messageBytesMax], [512, 1 << 20]);
-  assert.equal(settings.inflightBytesMax, 32 << 20);
+  assert.equal(settings.inflightBytesMax, 8 << 20);
   assert.equal(settings.isLeaveJoint(Buffer.alloc(0)), true);
   assert.equal(settings.isLeaveJoint(Buffer.from("x")), false);
 });
