@@ -15,7 +15,6 @@ export {
   attemptPauseMs,
   backoffMs,
   chooseStallAction,
-  isLeaderless,
   isOutage,
   isRepeatable,
   isStaleToken,
