@@ -12,7 +12,7 @@ import { type Batch, schedule } from "./weight.ts";
 const root = join(import.meta.dirname, "../..");
 const compileCache = join(root, "node_modules/.cache/test-bytecode");
 
-/** A file that hangs fails. The longest takes about five minutes. */
+/** A file that hangs fails. The longest takes about ten minutes. */
 const timeoutMs = 15 * 60_000;
 const slowestShown = 15;
 
