@@ -17,7 +17,7 @@ function startQuestions(leader = 0n) {
   const responses: (string | Error)[] = [];
   const leaderCall: LeaderCall<string> = {
     what: "the time of day",
-    runLocally: async () => (raft.leader === ownId ? "own answer" : undefined),
+    runLocally: async () => (raft.leader === ownId ? "own response" : undefined),
     forwardTo: async (member, replaced) => {
       asked.push(member);
       const response = responses.shift() ?? new Error("no response");
@@ -37,20 +37,20 @@ function startQuestions(leader = 0n) {
 
 test("the leader serves its own requests locally", async () => {
   const { asked, call } = startQuestions(ownId);
-  assert.equal(await call(), "own answer");
+  assert.equal(await call(), "own response");
   assert.deepEqual(asked, []);
 });
 
 test("a request is retried at the current leader until it responds", async () => {
   const { clock, asked, answers: responses, elect, call } = startQuestions(2n);
-  responses.push(new Error("connection refused"), etcdError("NotLeader"), "its answer");
+  responses.push(new Error("connection refused"), etcdError("NotLeader"), "its response");
   const response = call();
   await clock.yield();
   await clock.advance(50);
   elect(3n);
   await clock.yield();
   await clock.advance(50);
-  assert.equal(await response, "its answer");
+  assert.equal(await response, "its response");
   assert.deepEqual(asked, [2n, 2n, 3n]);
 });
 
@@ -62,7 +62,7 @@ test("a member that becomes the leader meanwhile serves the request locally", as
   elect(ownId);
   await clock.yield();
   await clock.advance(50);
-  assert.equal(await response, "own answer");
+  assert.equal(await response, "own response");
 });
 
 test("a request that the leader rejects is not retried", async () => {
@@ -88,7 +88,7 @@ test("without a leader, or without its response, a request times out", async () 
 
 test("a request to a silent leader goes to its successor as soon as that is known", async () => {
   const { clock, asked, answers: responses, elect, call } = startQuestions(2n);
-  responses.push("silence", "its answer");
+  responses.push("silence", "its response");
   const response = call();
   for (const leader of [2n, 0n, 2n, 0n, 3n]) {
     elect(leader);
@@ -96,6 +96,6 @@ test("a request to a silent leader goes to its successor as soon as that is know
     assert.deepEqual(asked, [2n]);
     await clock.advance(50);
   }
-  assert.equal(await response, "its answer");
+  assert.equal(await response, "its response");
   assert.deepEqual(asked, [2n, 3n]);
 });
