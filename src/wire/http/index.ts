@@ -29,6 +29,7 @@ export {
   decodeClusterReport,
   encodeClusterReport,
   intermediaryField,
+  pushLimits,
   type ReportedMember,
 } from "./proxy-protocol.ts";
 export { parseTarget, type RequestTarget } from "./request-target.ts";

@@ -4,9 +4,20 @@
 //   {"clusterId":"cdf818194e3a8c32","memberId":"8e9e05c52164694d","leader":"8e9e05c52164694d","isLearner":false,
 //    "committed":7,"applied":7,"revision":3,"removed":[],"restoredAtMs":0,"origin":["8e9e05c52164694d"],"ancestors":[],
 //    "members":[{"id":"8e9e05c52164694d","clientUrls":["http://10.0.0.1:2379"],"peerUrls":[],"isLearner":false}]}
+//
+// A member whose report has `canPush` also serves these requests:
+//
+// - `GET /cluster?follow` streams one report per line: at once, whenever a field other than the indexes and the
+//   revision changes, and every `pushLimits.reportMs`. The stream ends after about `pushLimits.streamMs`, so that the
+//   next request shows that the proxy is still there.
+// - `GET /cluster?follow&heartbeat` adds an empty line every `pushLimits.heartbeatMs`.
+// - `GET /cluster?linearizable` returns one report after a linearizable read, or status 503 if that read fails.
 import { formatHexId, parseHexId } from "../../platform/base/index.ts";
 
 export const clusterReportPath = "/cluster";
+
+/** Proxies take a longer silence for a fault, so later releases must not lengthen the first two intervals. */
+export const pushLimits = { heartbeatMs: 1_500, reportMs: 10_000, streamMs: 60_000 } as const;
 
 /**
  * A request with this field comes from an intermediary, so the connection's certificate does not identify its client.
@@ -31,6 +42,14 @@ export interface ClusterReport {
   readonly isLearner: boolean;
   /** See `rateImpairment`. Release 1.0 does not report it. */
   readonly impairment?: number;
+  /** Releases before 1.2 report neither this field nor the next three. */
+  readonly canPush?: boolean;
+  /** The member's own linearizable reads fail or are overdue. */
+  readonly isStalled?: boolean;
+  /** The types of the cluster's active alarms, such as `NOSPACE`. */
+  readonly alarms?: readonly string[];
+  /** Changes when proxies have to fetch the CA bundle and the CRL again. Absent if the member shares no CA. */
+  readonly trustDigest?: string;
   /** `committed` and `applied` are raft log indexes. */
   readonly committed: number;
   readonly applied: number;
@@ -56,6 +75,10 @@ export function decodeClusterReport(text: string): ClusterReport {
     leader: parseId(report.leader),
     isLearner: report.isLearner === true,
     ...(report.impairment !== undefined && { impairment: parseCount(report.impairment) }),
+    ...(report.canPush === true && { canPush: true }),
+    ...(report.isStalled === true && { isStalled: true }),
+    ...(Array.isArray(report.alarms) && { alarms: report.alarms.map(String) }),
+    ...(typeof report.trustDigest === "string" && { trustDigest: report.trustDigest }),
     committed: parseCount(report.committed),
     applied: parseCount(report.applied),
     revision: parseCount(report.revision),
