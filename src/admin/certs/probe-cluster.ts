@@ -4,7 +4,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ClientOptions, LightClient } from "../../client/light/index.ts";
+import { type ClientOptions, LightClient, withRealMembers } from "../../client/light/index.ts";
 import { CertificateError } from "../../platform/x509/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { AdminError } from "../error.ts";
@@ -112,7 +112,7 @@ async function listMembers(options: ClientOptions): Promise<MemberEndpoint[]> {
     const client = new LightClient(options);
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      return await client.unary(MemberList, request, { timeoutMs: requestTimeoutMs });
+      return await client.unary(MemberList, request, withRealMembers({ timeoutMs: requestTimeoutMs }));
     } finally {
       client.close();
     }

@@ -1,6 +1,6 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 
-import { ClientError, formatUpstreamError, type UnaryCaller } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, type UnaryCaller, withRealMembers } from "../../client/light/index.ts";
 import { urlHost } from "../../platform/address/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
@@ -88,7 +88,7 @@ export class ClusterAccess {
     method: MethodDescriptor<Request, Response>,
     request: Request,
   ): Promise<Response> {
-    const work = (caller: UnaryCaller) => caller.unary(method, request, this.#connect.options);
+    const work = (caller: UnaryCaller) => caller.unary(method, request, withRealMembers(this.#connect.options));
     return withEndpoint(this.#connect, endpoint, work);
   }
 

@@ -1,4 +1,4 @@
-import { ClientError } from "../../client/light/index.ts";
+import { ClientError, withRealMembers } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { fetchPage } from "../fetch-page.ts";
@@ -27,7 +27,7 @@ async function listAt(connect: ConnectOptions, endpoint: string): Promise<Listed
   const request = etcdserverpb.MemberListRequest.create();
   try {
     const { header, members } = await withEndpoint(connect, endpoint, (caller) =>
-      caller.unary(MemberList, request, connect.options),
+      caller.unary(MemberList, request, withRealMembers(connect.options)),
     );
     return { term: Number(header?.raftTerm ?? 0), urls: members.flatMap(({ clientUrls }) => clientUrls) };
   } catch (error) {

@@ -1,5 +1,5 @@
 // Everything that doctor requests from one endpoint.
-import { ClientError, formatUpstreamError, parseEndpoint } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, parseEndpoint, withRealMembers } from "../../client/light/index.ts";
 import {
   type ConditionReport,
   conditionsPath,
@@ -67,7 +67,7 @@ function callServer(endpoint: string, connect: ConnectOptions) {
   return withCaller(connect, [endpoint], async (caller) => {
     const [status, list, read] = await Promise.all([
       settle(caller.unary(Status, etcdserverpb.StatusRequest.create(), options)),
-      settle(caller.unary(MemberList, etcdserverpb.MemberListRequest.create(), options)),
+      settle(caller.unary(MemberList, etcdserverpb.MemberListRequest.create(), withRealMembers(options))),
       // The key need not exist.
       settle(caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options)),
     ]);

@@ -179,6 +179,10 @@ async function loadProxyOptions(
     known,
     id: `etcd-${randomBytes(8).toString("hex")}`,
     isReadonly: settings.proxy === "readonly",
+    advertisedUrls:
+      provenance.advertiseClientUrls.source.kind === "default"
+        ? []
+        : settings.advertiseClientUrls.map(({ href }) => href),
     access: {
       hosts: settings.hostWhitelist,
       corsOrigins: provenance.cors.source.kind === "default" ? undefined : settings.cors,

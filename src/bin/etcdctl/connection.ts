@@ -10,6 +10,7 @@ import {
   type TlsOptions,
   tlsOfFlags,
   type UnaryCaller,
+  withRealMembers,
 } from "../../client/light/index.ts";
 import { formatGoDuration, redactFlagValue } from "../../platform/base/index.ts";
 import {
@@ -126,7 +127,7 @@ export async function clusterEndpoints(flags: FlagValues, setting: CommandConfig
   return withCaller(setting, endpoints, async (caller) => {
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      const { members } = await caller.unary(MemberList, request, setting.options);
+      const { members } = await caller.unary(MemberList, request, withRealMembers(setting.options));
       return members.flatMap(({ clientUrls }) => clientUrls);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;

@@ -1,5 +1,6 @@
 import { withCaller, withEndpoint } from "../../admin/connection.ts";
 import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
+import { etcdErrors } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -54,20 +55,29 @@ export async function moveLeader(invocation: CliInvocation): Promise<void> {
   const targetId = targetOperand(invocation.args);
   const setting = await loadCommandConfig(invocation);
   const { endpoints } = setting.clientOptions;
-  for (const endpoint of endpoints) if (await moveFrom(endpoint, targetId, setting)) return;
+  for (const mayBeProxy of [false, true]) {
+    for (const endpoint of endpoints) if (await moveFrom(endpoint, { targetId, mayBeProxy }, setting)) return;
+  }
   const text = `no leader endpoint given at [${endpoints.join(" ")}]`;
   throw badArguments(text);
 }
 
-/** Transfers leadership if the member at this endpoint is the leader, and returns whether it was. */
-function moveFrom(endpoint: string, targetId: bigint, setting: CommandConfig): Promise<boolean> {
+/** Returns false if the endpoint does not lead to the leader. A proxy does, whichever member's status it shows. */
+function moveFrom(
+  endpoint: string,
+  { targetId, mayBeProxy }: { readonly targetId: bigint; readonly mayBeProxy: boolean },
+  setting: CommandConfig,
+): Promise<boolean> {
   const { output, options } = setting;
   return withCaller(setting, [endpoint], async (caller) => {
     const request = etcdserverpb.StatusRequest.create();
     const { header, leader } = await caller.unary(Status, request, options);
-    if (header?.memberId !== leader) return false;
+    if (header?.memberId !== leader && !mayBeProxy) return false;
     const move = etcdserverpb.MoveLeaderRequest.create({ targetId });
-    const message = await caller.unary(MoveLeader, move, options);
+    const message = await caller.unary(MoveLeader, move, options).catch((error: ClientError) => {
+      if (!mayBeProxy || (error.message !== etcdErrors.NotLeader.message && !error.isFromLearner)) throw error;
+    });
+    if (message === undefined) return false;
     const [from, to] = [leader, targetId].map((id) => id.toString(16));
     printResponse(output, {
       codec: etcdserverpb.MoveLeaderResponse,

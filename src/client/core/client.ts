@@ -161,11 +161,6 @@ export class Client implements UnaryCaller {
     this.#caller.close();
   }
 
-  /** Ends the streams to an unhealthy server with a retryable error. The next calls try others first. */
-  leave(endpoint: string): void {
-    this.#streams.leave(endpoint);
-  }
-
   get #watchers(): readonly Watcher[] {
     return [this.#watcher, this.#leaderWatcher, this.#failoverWatcher];
   }

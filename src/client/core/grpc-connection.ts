@@ -66,11 +66,10 @@ export class GrpcConnection implements Connection {
       ...options,
       "grpc.max_receive_message_length": settings.receiveBytesMax,
       "grpc.max_send_message_length": settings.sendBytesMax,
-      "grpc-node.flow_control_window": settings.streamWindowBytes ?? clientLimits.receiveWindowBytes,
+      "grpc-node.flow_control_window": clientLimits.receiveWindowBytes,
       "grpc.keepalive_time_ms": settings.keepaliveTimeMs,
       // The library would also give up while the ping's ACK waits behind a large response. See `track`.
       "grpc.keepalive_timeout_ms": 2 ** 31 - 1,
-      "grpc.keepalive_permit_without_calls": settings.pingsIdleServers ? 1 : 0,
       // Clients in the same process must not share connections.
       "grpc.use_local_subchannel_pool": 1,
     });
@@ -135,13 +134,13 @@ export class GrpcConnection implements Connection {
 
   /** Counts ticks instead of reading a clock, so that a pause of this process does not count as silence. */
   #startSilenceTimer(): NodeJS.Timeout {
-    const { keepaliveTimeMs, keepaliveTimeoutMs, pingsIdleServers } = this.#settings;
+    const { keepaliveTimeMs, keepaliveTimeoutMs } = this.#settings;
     let { receivedBytes } = this;
     let silentMs = 0;
     return setInterval(() => {
       silentMs = receivedBytes === this.receivedBytes ? silentMs + silenceCheckMs : 0;
       receivedBytes = this.receivedBytes;
-      if (this.#calls.size === 0 && !pingsIdleServers) {
+      if (this.#calls.size === 0) {
         clearInterval(this.#silenceTimer);
         this.#silenceTimer = undefined;
       } else if (silentMs >= keepaliveTimeMs + keepaliveTimeoutMs) {

@@ -7,4 +7,3 @@ export { SessionExpired } from "./concurrency/wait-for-turn.ts";
 export { NamespacedClient } from "./namespaced-client.ts";
 export { WatchCanceled } from "./watch/watch-failure.ts";
 export type { WatchOptions } from "./watch/watch-options.ts";
-export { type ResumableWatch, type WatchCall, type WatchState, WatchStream } from "./watch/watch-stream.ts";

@@ -137,14 +137,6 @@ export class StreamOpener {
     }
   }
 
-  /** Abandons all streams to this server. */
-  leave(endpoint: string): void {
-    const reason = new ClientError({ code: Status.unavailable, message: `${endpoint} is unhealthy` });
-    for (const [stream, { connection }] of [...this.#streams])
-      if (connection.endpoint === endpoint) stream.cancel(reason);
-    this.#caller.leave(endpoint);
-  }
-
   #openBidi<Request, Response>(
     method: StreamMethod<Request, Response>,
     { connection, metadata }: Reached,

@@ -103,11 +103,6 @@ export class Caller<C extends Connection> implements UnaryCaller {
     return this.#run({ path, options, attempt });
   }
 
-  /** Makes the next call try other servers first. */
-  leave(endpoint: string): void {
-    this.members.avoid(endpoint);
-  }
-
   close(): void {
     this.#life.end(closedError());
     this.members.close();

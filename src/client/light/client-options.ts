@@ -30,22 +30,12 @@ export interface ClientOptions {
   readonly dialTimeoutMs?: number;
   /** Time between pings on a connection, at least 10000. @default 10000 */
   readonly keepaliveTimeMs?: number;
-  /** Makes the light client ping a connection that stays silent while responses are pending. @default false */
-  readonly pingsSilentServers?: boolean;
-  /** Pings are also sent while no call is in flight. Servers disconnect clients that do so too often. @default false */
-  readonly pingsIdleServers?: boolean;
   /** A connection is closed when a ping is not acknowledged within this time; 0 or less: the default. @default 6000 */
   readonly keepaliveTimeoutMs?: number;
   /** @default 2 MiB */
   readonly sendBytesMax?: number;
   /** @default 2 GiB - 1 */
   readonly receiveBytesMax?: number;
-  /**
-   * The HTTP/2 stream window of a light client, for calls that stream their response into a `BodySink`. Setting it
-   * raises the connection window to the maximum, so that an unread response does not block others.
-   * @default 16 MiB, for both the stream and the connection
-   */
-  readonly streamWindowBytes?: number;
   /** Maximum number of attempts for one call. @default 100 */
   readonly attemptsMax?: number;
   /**
@@ -102,11 +92,8 @@ export interface ClientSettings {
   readonly dialTimeoutMs: number;
   readonly keepaliveTimeMs: number;
   readonly keepaliveTimeoutMs: number;
-  readonly pingsSilentServers: boolean;
-  readonly pingsIdleServers: boolean;
   readonly sendBytesMax: number;
   readonly receiveBytesMax: number;
-  readonly streamWindowBytes: number | undefined;
   readonly attemptsMax: number;
   readonly whenUnreachable: "wait" | "fail";
   readonly probesMembers: boolean;
@@ -128,11 +115,8 @@ export function resolveClientSettings(options: ClientOptions): ClientSettings {
     dialTimeoutMs: dialTimeoutMs > 0 ? dialTimeoutMs : Number.POSITIVE_INFINITY,
     keepaliveTimeMs: Math.max(options.keepaliveTimeMs ?? 0, clientLimits.keepaliveTimeMsMin),
     keepaliveTimeoutMs: keepaliveTimeoutMs > 0 ? keepaliveTimeoutMs : clientLimits.keepaliveTimeoutMs,
-    pingsSilentServers: options.pingsSilentServers ?? false,
-    pingsIdleServers: options.pingsIdleServers ?? false,
     sendBytesMax: options.sendBytesMax ?? clientLimits.sendBytesMax,
     receiveBytesMax: options.receiveBytesMax ?? clientLimits.receiveBytesMax,
-    streamWindowBytes: options.streamWindowBytes,
     attemptsMax: options.attemptsMax ?? clientLimits.attemptsMax,
     whenUnreachable: options.whenUnreachable ?? "wait",
     probesMembers: options.probesMembers ?? options.endpoints.length > 1,
@@ -150,4 +134,12 @@ export function tlsFor(endpoint: Endpoint, tls: TlsMaterial | undefined): TlsMat
   if (tls !== undefined || endpoint.tls === "optional") return tls;
   if (!defaultTls.has(endpoint)) defaultTls.set(endpoint, readTlsFiles({}));
   return defaultTls.get(endpoint);
+}
+
+/** A reverse proxy that advertises itself returns the members' own URLs to a request with this field. */
+export const realMembersField = "etcd-real-members";
+
+/** The options of a MemberList call whose caller is going to connect to each member. */
+export function withRealMembers(options: CallOptions): CallOptions {
+  return { ...options, metadata: [...(options.metadata ?? []), [realMembersField, "true"]] };
 }

@@ -1,14 +1,11 @@
 import type { CallLimit, MemberConnection } from "../policy/index.ts";
 import type { Metadata } from "./client-options.ts";
-import type { BodySink } from "./unary-call.ts";
 
 export interface UnaryRequest {
   /** The method's path, such as `/etcdserverpb.KV/Range`. */
   readonly path: string;
   readonly message: Buffer;
   readonly metadata: Metadata;
-  /** Receives a large response as it arrives. Only the light client supports this. */
-  readonly sink?: BodySink | undefined;
 }
 
 /** A connection that carries unary calls. */

@@ -3,7 +3,7 @@ import { type CallLimit, ClientError, Status } from "../policy/index.ts";
 import { formatDialError } from "./dial-errors.ts";
 import { dialSocket } from "./dial-socket.ts";
 import type { Endpoint } from "./endpoint.ts";
-import { Http2Session, type Keepalive } from "./http2-session.ts";
+import { Http2Session } from "./http2-session.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 
 interface SessionPlan {
@@ -11,13 +11,11 @@ interface SessionPlan {
   readonly tls: TlsMaterial | undefined;
   readonly timeoutMs: number;
   readonly deps: ClientDeps;
-  readonly keepalive?: Keepalive | undefined;
-  readonly streamWindowBytes?: number | undefined;
 }
 
 /** Dials, and waits for the server's SETTINGS. @throws {ClientError} UNAVAILABLE, or the error of the limit */
 export async function dialSession(plan: SessionPlan, limit: CallLimit): Promise<Http2Session> {
-  const { endpoint, tls, timeoutMs, deps, keepalive, streamWindowBytes } = plan;
+  const { endpoint, tls, timeoutMs, deps } = plan;
   const dialling = dialSocket(endpoint, tls);
   const session = new Promise<Http2Session>((resolve, reject) => {
     const fail = (error: Error) => {
@@ -37,7 +35,7 @@ export async function dialSession(plan: SessionPlan, limit: CallLimit): Promise<
             reject(error);
           },
         };
-        const opened = new Http2Session(socket, { deps, keepalive, streamWindowBytes, ...events });
+        const opened = new Http2Session(socket, { deps, ...events });
       },
       (error: unknown) => fail(unavailable(formatDialError(endpoint, error))),
     );

@@ -16,15 +16,8 @@ export class Http2Connection implements Connection {
 
   /** @throws {ClientError} whose message says why the endpoint is unreachable */
   static async dial(endpoint: Endpoint, settings: ClientSettings, limit: CallLimit): Promise<Http2Connection> {
-    const { dialTimeoutMs: timeoutMs, deps, streamWindowBytes } = settings;
-    const keepalive = settings.pingsSilentServers
-      ? {
-          intervalMs: settings.keepaliveTimeMs,
-          timeoutMs: settings.keepaliveTimeoutMs,
-          isAlways: settings.pingsIdleServers,
-        }
-      : undefined;
-    const plan = { endpoint, tls: tlsFor(endpoint, settings.tls), timeoutMs, deps, streamWindowBytes, keepalive };
+    const { dialTimeoutMs: timeoutMs, deps } = settings;
+    const plan = { endpoint, tls: tlsFor(endpoint, settings.tls), timeoutMs, deps };
     return new Http2Connection(endpoint, settings, await dialSession(plan, limit));
   }
 
@@ -52,7 +45,6 @@ export class Http2Connection implements Connection {
         path: request.path,
         metadata: withTimeout(request.metadata, limit),
         message: request.message,
-        sink: request.sink,
         receiveBytesMax: this.#settings.receiveBytesMax,
       };
       const settle = (result: Buffer | ClientError): void => {
@@ -83,7 +75,7 @@ function withTimeout(metadata: readonly HeaderPair[], { deadlineMs, deps }: Call
 }
 
 /** Formats `grpc-timeout`, which allows at most eight digits and a unit (gRPC over HTTP/2, "Timeout"). */
-function formatTimeout(timeoutMs: number): string {
+export function formatTimeout(timeoutMs: number): string {
   const wholeMs = Math.max(1, Math.ceil(timeoutMs));
   return wholeMs < 1e8 ? `${wholeMs}m` : `${Math.min(Math.ceil(wholeMs / 1000), 99_999_999)}S`;
 }

@@ -1,9 +1,9 @@
-// Unary calls on one HTTP/2 connection: a queue for free streams, keepalive pings, and grpc-go's error messages. The
+// Unary calls on one HTTP/2 connection: a queue for free streams, and grpc-go's error messages. The
 // session is ready when the server's SETTINGS have arrived: the kernel accepts connections even for a suspended
 // process.
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import { assert, type Timer } from "../../platform/base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import { ErrorCode, Http2ClientConnection, type Http2Limits, http2Limits } from "../../wire/http2/index.ts";
 import type { ClientDeps } from "../policy/index.ts";
 import { ClientError, Status } from "../policy/index.ts";
@@ -18,20 +18,8 @@ const limits: Http2Limits = {
   streamWindowBytes: clientLimits.receiveWindowBytes,
 };
 
-/** Detects a dead connection: a network failure does not close it. */
-export interface Keepalive {
-  /** A ping is sent if responses are pending and nothing has arrived for this long. */
-  readonly intervalMs: number;
-  readonly timeoutMs: number;
-  /** Ping even if no call is pending. */
-  readonly isAlways: boolean;
-}
-
 interface SessionOptions {
   readonly deps: ClientDeps;
-  /** If this is undefined, only the operating system's timeouts detect a dead connection. */
-  readonly keepalive: Keepalive | undefined;
-  readonly streamWindowBytes?: number | undefined;
   onReady(): void;
   /** No more requests can be sent. Called once; responses to earlier requests may still arrive. */
   onEnd(error: ClientError): void;
@@ -52,13 +40,10 @@ export class Http2Session {
   readonly #hasCertificate: boolean;
   #isReady = false;
   #isEnded = false;
-  #receivedMs = 0;
   #receivedBytes = 0;
-  #pingedMs: number | undefined;
-  #keepaliveTimer: Timer | undefined;
 
   constructor(socket: Duplex, options: SessionOptions) {
-    const { deps, keepalive, streamWindowBytes } = options;
+    const { deps } = options;
     this.#options = options;
     this.#hasCertificate = (socket as Partial<TLSSocket>).getX509Certificate?.() !== undefined;
     // Registered first, so that calls fail with the socket's error and not with a reset from the connection.
@@ -66,11 +51,9 @@ export class Http2Session {
     socket.on("close", () => this.#fail(this.#readError("EOF")));
     socket.on("data", (chunk: Buffer) => {
       this.#receivedBytes += chunk.length;
-      if (keepalive !== undefined) this.#receivedMs = deps.monotonicMs();
     });
     this.#connection = new Http2ClientConnection(socket, {
-      limits:
-        streamWindowBytes === undefined ? limits : { ...limits, streamWindowBytes, connectionWindowBytes: 2 ** 31 - 1 },
+      limits,
       clock: {
         after: (delayMs, run) => deps.after(delayMs, run),
         soon: (run) => queueMicrotask(run),
@@ -134,7 +117,6 @@ export class Http2Session {
         if (this.#remove(call)) call.settle(this.#toResult(outcome));
       });
       this.#running.set(call, cancel);
-      this.#startKeepalive();
     }
   }
 
@@ -148,35 +130,8 @@ export class Http2Session {
   /** @returns whether the call was running */
   #remove(call: Call): boolean {
     if (!this.#running.delete(call)) return false;
-    if (this.#running.size === 0 && this.#options.keepalive?.isAlways !== true) this.#stopKeepalive();
     this.#startWaiting();
     return true;
-  }
-
-  #startKeepalive(): void {
-    const { deps, keepalive } = this.#options;
-    if (keepalive === undefined || this.#keepaliveTimer !== undefined) return;
-    this.#receivedMs = deps.monotonicMs();
-    this.#pingedMs = undefined;
-    this.#keepaliveTimer = deps.after(keepalive.intervalMs, () => this.#checkKeepalive(keepalive));
-  }
-
-  #checkKeepalive(keepalive: Keepalive): void {
-    if (this.#pingedMs !== undefined && this.#receivedMs < this.#pingedMs) {
-      this.#fail("keepalive ping failed to receive ACK within timeout");
-      return;
-    }
-    const { deps } = this.#options;
-    const nowMs = deps.monotonicMs();
-    const leftMs = this.#receivedMs + keepalive.intervalMs - nowMs;
-    this.#pingedMs = leftMs > 0 ? undefined : nowMs;
-    if (leftMs <= 0) this.#connection.ping();
-    this.#keepaliveTimer = deps.after(leftMs > 0 ? leftMs : keepalive.timeoutMs, () => this.#checkKeepalive(keepalive));
-  }
-
-  #stopKeepalive(): void {
-    this.#keepaliveTimer?.cancel();
-    this.#keepaliveTimer = undefined;
   }
 
   /** Accepts no more calls. */
@@ -194,7 +149,6 @@ export class Http2Session {
     this.#end(message);
     const running = [...this.#running.keys()];
     this.#running.clear();
-    this.#stopKeepalive();
     for (const { settle } of running) settle(unavailable(message));
     this.#connection.destroy(message);
   }

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { test } from "node:test";
-import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Flag, FrameType, SettingId } from "../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import {
@@ -142,47 +141,6 @@ test("pings are acknowledged, and a server that does not read the ACKs is discon
     client.unary(Put, put, { timeoutMs: 60_000 }),
     /does not read the acknowledgements|error reading from server/,
   );
-});
-
-test("a silent server is pinged, and disconnected if it does not respond", async (t) => {
-  const clock = new ManualClock();
-  const ping = frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8));
-  const pong = frameBytes(FrameType.ping, Flag.ack, 0, Buffer.alloc(8));
-  const { promise: requested, resolve: onRequest } = Promise.withResolvers<void>();
-  const { promise: read, resolve: onRead } = Promise.withResolvers<void>();
-  let pings = 0;
-  const server = await RawServer.start(t, {
-    onRequest: () => onRequest(),
-    onPing(socket, isResponse) {
-      if (isResponse) onRead();
-      // Only the first ping is acknowledged. The client's response to the second frame shows that it has read the
-      // first.
-      else if (++pings === 1) socket.write(Buffer.concat([pong, ping]));
-    },
-  });
-  const client = new LightClient({
-    endpoints: [server.endpoint],
-    pingsSilentServers: true,
-    keepaliveTimeoutMs: 3_000,
-    deps: Object.assign(clock, { fraction: () => 0.5 }),
-  });
-  t.after(() => client.close());
-  let isOver = false;
-  const response = client.unary(Put, put).finally(() => {
-    isOver = true;
-  });
-  await Promise.all([
-    assert.rejects(response, /keepalive ping failed to receive ACK within timeout/),
-    (async () => {
-      await requested;
-      await clock.advance(10_000);
-      await read;
-      await clock.advance(9_000);
-      assert.equal(isOver, false);
-      await clock.advance(7_000);
-    })(),
-  ]);
-  assert.equal(clock.pendingTimers, 0);
 });
 
 test("a request body waits for the server's window, and a request for a free stream", async (t) => {

@@ -13,23 +13,7 @@ import { checkHeaders, parseStatus } from "./grpc-response.ts";
 /** gRPC's message prefix: one byte for compression, four for the length. */
 const prefixBytes = 5;
 
-/** Takes over a response's body, with the prefixes of its messages. The call's own result is then an empty message. */
-export interface BodySink {
-  /** The sink is used if the first message exceeds this size. A negative value also allows a body without messages. */
-  readonly aboveBytes: number;
-  begin(flow: BodyFlow): void;
-  push(chunk: Buffer): void;
-}
-
-export interface BodyFlow {
-  /** Returns bytes to the stream's flow control window, so that the server can send more. */
-  readonly consume: (bytes: number) => void;
-  readonly resizeWindow: (byBytes: number) => void;
-  readonly cancel: () => void;
-}
-
 export interface UnaryCallOptions {
-  readonly sink?: BodySink | undefined;
   readonly authority: string;
   /** The method's path, such as `/etcdserverpb.KV/Range`. */
   readonly path: string;
@@ -67,14 +51,11 @@ class UnaryCall implements ResponseReceiver {
   #bytes = 0;
   /** Size of prefix and message; undefined until the prefix has arrived. */
   #expectedBytes: number | undefined;
-  readonly #sink: BodySink | undefined;
-  #isDiverted = false;
 
   constructor(connection: Http2ClientConnection, options: UnaryCallOptions, settle: (outcome: UnaryOutcome) => void) {
     const { authority, path, metadata, message, receiveBytesMax } = options;
     this.#receiveBytesMax = receiveBytesMax;
     this.#settle = settle;
-    this.#sink = options.sink;
     const headers: HeaderPair[] = [
       [":method", "POST"],
       [":scheme", connection.peer.isEncrypted ? "https" : "http"],
@@ -125,15 +106,11 @@ class UnaryCall implements ResponseReceiver {
   onDrain(): void {}
 
   #add(chunk: Buffer): void {
-    if (this.#isDiverted) {
-      this.#sink!.push(chunk);
-      return;
-    }
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
-    if (this.#expectedBytes !== undefined) this.#stream.consume(chunk.length);
-    else if (this.#bytes >= prefixBytes) this.#readPrefix();
-    if (!this.#isDiverted && this.#expectedBytes !== undefined && this.#bytes > this.#expectedBytes) {
+    this.#stream.consume(chunk.length);
+    if (this.#expectedBytes === undefined && this.#bytes >= prefixBytes) this.#readPrefix();
+    if (this.#expectedBytes !== undefined && this.#bytes > this.#expectedBytes) {
       this.#fail("cardinality violation: received more than one message");
     }
   }
@@ -148,26 +125,10 @@ class UnaryCall implements ResponseReceiver {
       const message = `grpc: received message larger than max (${length} vs. ${this.#receiveBytesMax})`;
       this.#fail(message, Status.resourceExhausted);
     }
-    if (this.#settle === undefined) return;
-    if (this.#sink !== undefined && length > this.#sink.aboveBytes) this.#divert(this.#sink, whole);
-    else this.#stream.consume(whole.length);
-  }
-
-  #divert(sink: BodySink, first: Buffer): void {
-    this.#isDiverted = true;
-    this.#chunks = [];
-    sink.begin({
-      consume: (bytes) => this.#stream.consume(bytes),
-      resizeWindow: (byBytes) => this.#stream.resizeWindow(byBytes),
-      cancel: () => this.#fail("context canceled", Status.cancelled),
-    });
-    sink.push(first);
   }
 
   #finish(): void {
-    const mayBeEmpty = this.#sink !== undefined && this.#sink.aboveBytes < 0;
-    if (this.#isDiverted || (mayBeEmpty && this.#bytes === 0)) this.#end({ kind: "message", message: Buffer.alloc(0) });
-    else if (this.#bytes === 0) this.#fail("cardinality violation: received no response message");
+    if (this.#bytes === 0) this.#fail("cardinality violation: received no response message");
     else if (this.#bytes !== this.#expectedBytes) this.#fail("server closed the stream inside a message");
     else this.#end({ kind: "message", message: this.#concat().subarray(prefixBytes) });
   }

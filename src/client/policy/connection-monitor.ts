@@ -55,6 +55,7 @@ export class ConnectionMonitor<C extends MemberConnection> {
     | { readonly kind: "scheduled"; readonly dueMs: number; readonly timer: Timer }
     | { readonly kind: "running"; readonly limit: CallLimit } = { kind: "idle" };
   #checkedMs = Number.NEGATIVE_INFINITY;
+  #progressMs = Number.NEGATIVE_INFINITY;
   #isRetired = false;
 
   constructor(connection: C, deps: MonitorDeps) {
@@ -77,6 +78,11 @@ export class ConnectionMonitor<C extends MemberConnection> {
       this.#stopCheck();
       if (this.#isRetired) this.close();
     };
+  }
+
+  /** Traffic has shown that the member makes progress, which replaces the next probe for streams. */
+  noteProgress(): void {
+    this.#progressMs = this.#deps.deps.monotonicMs();
   }
 
   /** Probes the member, or joins the pending probe. */
@@ -150,13 +156,14 @@ export class ConnectionMonitor<C extends MemberConnection> {
   #intervalMs({ kind, onStall }: ConnectionUse): number {
     if (this.#deps.probe === undefined) return Number.POSITIVE_INFINITY;
     if (kind === "call") return policyLimits.overdueMs;
-    return this.#deps.probesStreams && onStall === "move" ? policyLimits.streamProbeMs : Number.POSITIVE_INFINITY;
+    return this.#deps.probesStreams && onStall !== "wait" ? policyLimits.streamProbeMs : Number.POSITIVE_INFINITY;
   }
 
   #nextDueMs(): number {
     let dueMs = Number.POSITIVE_INFINITY;
     for (const [use, beganMs] of this.#uses) {
-      dueMs = Math.min(dueMs, Math.max(beganMs, this.#checkedMs) + this.#intervalMs(use));
+      const sinceMs = Math.max(beganMs, this.#checkedMs, use.kind === "stream" ? this.#progressMs : beganMs);
+      dueMs = Math.min(dueMs, sinceMs + this.#intervalMs(use));
     }
     return dueMs;
   }

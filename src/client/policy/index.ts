@@ -8,13 +8,14 @@ export {
   formatUpstreamError,
   notConnectedError,
 } from "./client-error.ts";
-export type { ConnectionUse, MemberConnection } from "./connection-monitor.ts";
+export { ConnectionMonitor, type ConnectionUse, type MemberConnection } from "./connection-monitor.ts";
 export { policyLimits } from "./limits.ts";
 export { MemberSelector } from "./member-selector.ts";
 export {
   attemptPauseMs,
   backoffMs,
   chooseStallAction,
+  hasOrderedProgress,
   isOutage,
   isRepeatable,
   isStaleToken,

@@ -82,13 +82,6 @@ export class MemberSelector<C extends MemberConnection> {
     if (error.code === Status.deadlineExceeded) void this.#monitors.get(connection)?.makesProgress();
   }
 
-  /** The next call tries others first. */
-  avoid(endpoint: string): void {
-    if (this.#options.endpoints[this.#preferred] !== endpoint) return;
-    this.#preferred = (this.#preferred + 1) % this.#paths.length;
-    this.#isFailingOver = true;
-  }
-
   /** Moves everything that can be repeated to another connection, for a caller that cannot wait for a probe. */
   abandon(connection: C): void {
     this.#avoidConnection(connection);
@@ -102,7 +95,9 @@ export class MemberSelector<C extends MemberConnection> {
 
   /** A connection that was replaced says nothing about its successor. */
   #avoidConnection(connection: C): void {
-    if (this.#paths[this.#preferred]!.monitor?.connection === connection) this.avoid(connection.endpoint);
+    if (this.#paths[this.#preferred]!.monitor?.connection !== connection) return;
+    this.#preferred = (this.#preferred + 1) % this.#paths.length;
+    this.#isFailingOver = true;
   }
 
   async #search(callLimit: CallLimit, requirement: Requirement): Promise<C> {

@@ -91,3 +91,9 @@ export function attemptPauseMs(attempt: number, endpoints: number, fraction: num
   if (attempt === 0 || attempt % quorum !== 0) return 0;
   return policyLimits.backoffMs * (0.9 + fraction / 5);
 }
+
+/** Upstream before 3.5.13 can report progress ahead of the events that it claims to cover. */
+export function hasOrderedProgress(version: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  return major > 3 || (major === 3 && (minor > 5 || (minor === 5 && patch >= 13)));
+}

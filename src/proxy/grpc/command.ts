@@ -33,7 +33,7 @@ const clusterFlags: readonly Flag[] = [
   {
     name: "dial-keepalive-time",
     kind: "duration",
-    help: "interval between keepalive pings to members, at least 10s (0: 10s)",
+    help: "time for which a member may be silent before --dial-keepalive-timeout begins",
   },
   {
     name: "dial-keepalive-timeout",
@@ -41,7 +41,11 @@ const clusterFlags: readonly Flag[] = [
     initial: "20s",
     help: "timeout for a keepalive ping to a member",
   },
-  { name: "permit-without-stream", kind: "bool", help: "send keepalive pings to members even without active calls" },
+  {
+    name: "permit-without-stream",
+    kind: "bool",
+    help: "check members even without active calls; the proxy always does",
+  },
   {
     name: "max-send-bytes",
     kind: "int",

@@ -88,19 +88,13 @@ async function checkRead(cluster: Cluster): Promise<string> {
 }
 
 async function checkWatch(cluster: Cluster): Promise<string> {
-  const hold = cluster.hold();
-  const signal = AbortSignal.timeout(proxyLimits.healthWatchMs);
-  const responses = hold.client.watch({ key: Buffer.from("a"), createdNotify: true, signal });
-  try {
-    const { done } = await responses.next();
-    return done === true ? "WATCH TIMEOUT" : "";
-  } catch {
-    // Even an error shows that the cluster responds.
-    return "";
-  } finally {
-    await responses.return(undefined);
-    hold.release();
-  }
+  const responded = new AbortController();
+  const signal = AbortSignal.any([responded.signal, AbortSignal.timeout(proxyLimits.healthWatchMs)]);
+  await cluster.watch(etcdserverpb.WatchCreateRequest.create({ key: Buffer.from("a") }), signal, () =>
+    responded.abort(),
+  );
+  // Even a rejection shows that the cluster responds.
+  return responded.signal.aborted ? "" : "WATCH TIMEOUT";
 }
 
 /** The metrics of the first member that responds. */

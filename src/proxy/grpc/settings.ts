@@ -1,9 +1,10 @@
 // Parses and validates the proxy's flags.
+import { readFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import { type TlsOptions, tlsOfFlags } from "../../client/light/index.ts";
+import { type ClientOptions, type TlsOptions, tlsOfFlags } from "../../client/light/index.ts";
 import type { Discovery } from "../../client/srv/index.ts";
 import type { FlagValues } from "../../platform/cli/index.ts";
-import { tlsCipherSuites } from "../../platform/config/index.ts";
+import { decodePasswordFile, tlsCipherSuites } from "../../platform/config/index.ts";
 import { proxyLimits } from "./limits.ts";
 import type { ProxyGroup } from "./services/members.ts";
 
@@ -122,4 +123,18 @@ export function messageLimits(flags: FlagValues): {
     throw new Error(`invalid ${name} ${flags.integer(name)}; expected a positive number of bytes`);
   }
   return { sendBytesMax, receiveBytesMax, requestBytesMax: Math.max(proxyLimits.receiveBytesMin, sendBytesMax) };
+}
+
+/** The user for the proxy's own calls. @throws {Error} */
+export async function loadCredentials(flags: FlagValues): Promise<ClientOptions["credentials"]> {
+  const [user, file] = [flags.text("user"), flags.text("password-file")];
+  if ((user === "") !== (file === "")) {
+    const [missing, given] = user === "" ? ["user", "password-file"] : ["password-file", "user"];
+    throw new Error(`invalid ${missing} "": required when --${given} is set`);
+  }
+  if (user === "") return undefined;
+  const bytes = await readFile(file).catch((cause: Error) => {
+    throw new Error(`Cannot read ${file} (--password-file): ${cause.message}`, { cause });
+  });
+  return { user, password: decodePasswordFile(bytes, file) };
 }

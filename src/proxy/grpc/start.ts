@@ -23,12 +23,8 @@ import {
 } from "../../platform/host/index.ts";
 import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
-import { streamWindowFor } from "../../wire/http2/index.ts";
-import { createClientDeps } from "./cluster/client-deps.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { followFiles, followMembers, rejectNamedCertificate, reloadFiles } from "./cluster/follow.ts";
-import { followHealth } from "./cluster/follow-health.ts";
-import { loadCredentials, OwnCalls } from "./cluster/own-calls.ts";
 import { httpEndpoints } from "./http-endpoints.ts";
 import { proxyLimits } from "./limits.ts";
 import { type ListenerTls, openListenerTls } from "./listener-tls.ts";
@@ -37,7 +33,14 @@ import { callHooks } from "./services/call-hooks.ts";
 import { memberListMethod, Registration } from "./services/members.ts";
 import { MessageLog } from "./services/message-log.ts";
 import { OwnedKeys } from "./services/owned-keys.ts";
-import { clusterTls, listenerTls, messageLimits, parseDiscoveryFlags, proxyGroup } from "./settings.ts";
+import {
+  clusterTls,
+  listenerTls,
+  loadCredentials,
+  messageLimits,
+  parseDiscoveryFlags,
+  proxyGroup,
+} from "./settings.ts";
 
 const listenSetting = "--listen-addr";
 
@@ -72,22 +75,18 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
   const target = parseListenUrl(url);
   const host = target.kind === "tcp" ? target.host : "localhost";
   const tls = await openListenerTls(tlsSettings, { ...deps, host });
-  const credentials = await loadCredentials(flags.text("user"), flags.text("password-file"));
-  const { runtimeBytes, revisionShare } = proxyLimits;
+  const { runtimeBytes } = proxyLimits;
   const budget = openClientMemory(
     { configuredBytes: flags.number("client-memory-bytes"), runtimeBytes, requestBytesMax: limits.sendBytesMax },
     { clock, logger, metrics: metrics.etcd },
   );
-  const cluster = await openCluster(flags, { ...limits, streamWindowBytes: streamWindowFor(budget.fullBytes) }, deps);
+  const cluster = await openCluster(flags, { ...limits, budgetBytes: budget.fullBytes }, deps);
   const namespace = new Namespace(flags.text("namespace"));
-  const own = new OwnCalls(cluster, credentials);
-  followMembers(cluster, flags.durationMs("endpoints-auto-sync-interval"), { ...deps, own });
-  followHealth(cluster, clock);
-  const memberDeps = { own, namespace, clock, logger };
+  followMembers(cluster, flags.durationMs("endpoints-auto-sync-interval"), deps);
+  const memberDeps = { cluster, namespace, clock, logger };
   const leasingPrefix = flags.text("experimental-leasing-prefix");
   const owned = new OwnedKeys({
     ...memberDeps,
-    cluster,
     prefix: leasingPrefix,
     onHit: () => metrics.etcd.etcd_grpc_proxy_cache_hits_total.inc(),
   });
@@ -96,11 +95,10 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     cluster,
     namespace,
     clock,
-    deps: createClientDeps(clock),
     metrics,
     isOrdered: flags.bool("experimental-serializable-ordering"),
     leasing,
-    revisionBytesMax: budget.fullBytes * revisionShare,
+    budget,
     messages: flags.bool("experimental-enable-grpc-logging") ? new MessageLog(logger) : undefined,
     memberList: (forward) => memberListMethod(group, { ...memberDeps, forward }),
   });
@@ -166,28 +164,26 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
 
 async function openCluster(
   flags: FlagValues,
-  limits: { readonly sendBytesMax: number; readonly receiveBytesMax: number; readonly streamWindowBytes: number },
+  {
+    budgetBytes,
+    ...limits
+  }: { readonly sendBytesMax: number; readonly receiveBytesMax: number; readonly budgetBytes: number },
   { clock, logger }: Deps,
 ): Promise<Cluster> {
+  const credentials = await loadCredentials(flags);
   const endpoints = await resolveEndpoints(flags, logger);
   const tls = clusterTls(flags, endpoints);
   const pingMs = flags.durationMs("dial-keepalive-time");
-  const isPongGiven = pingMs > 0 || flags.isGiven("dial-keepalive-timeout");
+  const hasKeepalive = pingMs > 0 || flags.isGiven("dial-keepalive-timeout");
+  const readTimeoutMs = hasKeepalive ? pingMs + flags.durationMs("dial-keepalive-timeout") : 0;
   await rejectNamedCertificate(flags.text("cert"));
   if (flags.bool("insecure-skip-tls-verify")) {
     logger.warn("member certificates are not verified (--insecure-skip-tls-verify)");
   }
   const cluster = new Cluster(
-    {
-      endpoints,
-      tls,
-      ...limits,
-      pingsIdleServers: flags.bool("permit-without-stream"),
-      keepaliveTimeMs: pingMs > 0 ? pingMs : proxyLimits.pingMs,
-      keepaliveTimeoutMs: isPongGiven ? flags.durationMs("dial-keepalive-timeout") : proxyLimits.pongMs,
-    },
+    { endpoints, tls, credentials, ...limits },
     // `rejectNamedCertificate` cannot cover a certificate that is replaced later, so members are told to ignore it.
-    { clock, logger, hidesCertificate: tls?.certFile !== undefined },
+    { clock, logger, budgetBytes, readTimeoutMs, hidesCertificate: tls?.certFile !== undefined },
   );
   followFiles(cluster, tls, { clock, logger });
   return cluster;

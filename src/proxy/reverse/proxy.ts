@@ -16,6 +16,7 @@ import {
   type KeepaliveOptions,
   type OnInternalError,
 } from "../../wire/http2/index.ts";
+import { MemberPool, memberHttp2Limits } from "../core/index.ts";
 import { CallRouter } from "./calls/call-router.ts";
 import { HeaderForwarder } from "./calls/headers.ts";
 import { HttpForwarder, type MemberTransport } from "./http/http-forwarder.ts";
@@ -23,10 +24,9 @@ import { Http1Proxy } from "./http/http1-proxy.ts";
 import { http2Proxy } from "./http/http2-proxy.ts";
 import { ownEndpoints } from "./http/own-endpoints.ts";
 import { PlainProxy, type ProxyAccess } from "./http/plain-proxy.ts";
-import { clientHttp2Limits, memberHttp2Limits } from "./limits.ts";
+import { clientHttp2Limits } from "./limits.ts";
 import { ClusterFollower, type Seeds } from "./members/cluster-follower.ts";
 import type { KnownCluster, ListedCluster } from "./members/known-cluster.ts";
-import { MemberPool } from "./members/member-pool.ts";
 
 export interface ProxyOptions {
   readonly clock: Clock;
@@ -35,6 +35,8 @@ export interface ProxyOptions {
   readonly id: string;
   /** If true, writes are rejected. */
   readonly isReadonly: boolean;
+  /** These replace the client URLs in member lists, so that clients which use the list stay on the proxy. */
+  readonly advertisedUrls?: readonly string[];
   /** Access rules for plain HTTP requests. */
   readonly access: ProxyAccess;
   readonly failureWaitMs: number;
@@ -86,16 +88,21 @@ export class ClusterProxy {
   readonly #listeners: (() => void)[] = [];
 
   constructor(options: ProxyOptions, deps: ProxyDeps) {
-    const { clock, logger, isReadonly, access } = options;
+    const { clock, logger, isReadonly, access, advertisedUrls = [] } = options;
     this.#clock = clock;
     const headers = new HeaderForwarder(options.id);
     const http2Limits = memberHttp2Limits(deps.budget.fullBytes);
-    const shared = { ...options, ...deps, http2Limits, via: headers.via(undefined) };
+    const shared = {
+      ...options,
+      ...deps,
+      http2Limits,
+      fraction: Math.random,
+      hidesCertificate: true,
+      via: headers.via(undefined),
+    };
     const pool = new MemberPool({
       ...shared,
-      isOfCluster: (clusterId) => this.#follower.accepts(clusterId),
-      mayWithhold: (urls) => this.#follower.mayWithhold(urls),
-      reported: (report, urls) => this.#follower.reported(report, urls),
+      findObjection: (result, urls) => this.#follower.findObjection(result, urls),
       changed: () => {
         this.#follower.refreshSoon();
         for (const listener of this.#listeners) listener();
@@ -110,6 +117,7 @@ export class ClusterProxy {
       headers,
       isReadonly,
       access,
+      advertisedUrls,
       metrics: () => deps.metrics(),
       forwarder: new HttpForwarder({ ...shared, pool }),
       onResponse: (method, status) => deps.onResponse(method, status),
@@ -122,7 +130,8 @@ export class ClusterProxy {
       budget: deps.budget,
       turns,
       handler: new CallRouter({
-        clock,
+        ...shared,
+        advertisedUrls,
         pool,
         headers,
         isReadonly,
@@ -145,7 +154,7 @@ export class ClusterProxy {
     this.#follower.start();
   }
 
-  /** `listener` runs whenever a member becomes available or unavailable. */
+  /** `listener` runs whenever a member becomes available or unavailable, or reports another trust digest. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
@@ -155,6 +164,11 @@ export class ClusterProxy {
     const { fit } = this.#pool;
     const least = Math.min(...fit.map(({ impairment }) => impairment));
     return fit.filter(({ impairment }) => impairment === least).map(({ url }) => url);
+  }
+
+  /** See `ClusterReport.trustDigest`. */
+  trustDigestAt(url: string): string | undefined {
+    return this.#pool.fit.find((upstream) => upstream.url === url)?.state?.trustDigest;
   }
 
   listConditions(): Finding[] {

@@ -42,10 +42,12 @@ export interface ClusterReport {
   readonly isLearner: boolean;
   /** See `rateImpairment`. Release 1.0 does not report it. */
   readonly impairment?: number;
-  /** Releases before 1.2 report neither this field nor the next three. */
+  /** Releases before 1.2 report neither this field nor the next four. */
   readonly canPush?: boolean;
   /** The member's own linearizable reads fail or are overdue. */
   readonly isStalled?: boolean;
+  /** A change makes proxies update the positions of quiet watches. */
+  readonly compactRevision?: number;
   /** The types of the cluster's active alarms, such as `NOSPACE`. */
   readonly alarms?: readonly string[];
   /** Changes when proxies have to fetch the CA bundle and the CRL again. Absent if the member shares no CA. */
@@ -77,6 +79,7 @@ export function decodeClusterReport(text: string): ClusterReport {
     ...(report.impairment !== undefined && { impairment: parseCount(report.impairment) }),
     ...(report.canPush === true && { canPush: true }),
     ...(report.isStalled === true && { isStalled: true }),
+    ...(report.compactRevision !== undefined && { compactRevision: parseCount(report.compactRevision) }),
     ...(Array.isArray(report.alarms) && { alarms: report.alarms.map(String) }),
     ...(typeof report.trustDigest === "string" && { trustDigest: report.trustDigest }),
     committed: parseCount(report.committed),

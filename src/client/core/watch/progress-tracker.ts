@@ -1,15 +1,17 @@
 // A quiet watch would resume at the revision of its last event, which is compacted sooner or later. It would then fail
 // after a failover although it has missed nothing. Regular progress requests move its position forward.
-import { backoffMs, type CallLimit, ClientError, isOutage, isStaleToken, policyLimits } from "../../policy/index.ts";
+import {
+  backoffMs,
+  type CallLimit,
+  ClientError,
+  hasOrderedProgress,
+  isOutage,
+  isStaleToken,
+  policyLimits,
+} from "../../policy/index.ts";
 import { streamLimits } from "../limits.ts";
 import type { WatchStream } from "./watch-stream.ts";
 import type { WatchSubscription } from "./watch-subscription.ts";
-
-/** Upstream before 3.5.13 can report progress ahead of the events that it claims to cover. */
-function hasOrderedProgress(version: string): boolean {
-  const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
-  return major > 3 || (major === 3 && (minor > 5 || (minor === 5 && patch >= 13)));
-}
 
 async function fetchWithRetries(limit: CallLimit, fetchVersion: () => Promise<string>): Promise<string> {
   for (let failures = 1; ; failures++) {

@@ -1,6 +1,5 @@
 // Tracks which watches run on one Watch stream. A watch outlives its stream: when the stream ends, the watch waits for
 // the next one, and is created there from the first revision that it has not received. So no event is lost or repeated.
-// The client and the gRPC proxy both use this.
 import { Queue } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ClientError } from "../../light/index.ts";

@@ -1,4 +1,4 @@
-import type { ClientOptions } from "../../../client/light/index.ts";
+import { type ClientOptions, withRealMembers } from "../../../client/light/index.ts";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import { Cluster, plainMethods } from "../../../proxy/grpc/index.ts";
 import { LocalCalls } from "../../../wire/grpc/index.ts";
@@ -37,7 +37,7 @@ export class ClusterGateway {
   readonly #connected = new Map<string, Connected>();
 
   constructor(options: ClientOptions, deps: GatewayDeps) {
-    this.#options = { ...options, onFailedAttempt: () => {} };
+    this.#options = options;
     this.#deps = deps;
   }
 
@@ -61,7 +61,7 @@ export class ClusterGateway {
   ): Promise<Response> {
     const metadata = token === undefined ? [] : [["token", token] as const];
     const { cluster } = this.#connect(token, endpoints);
-    return cluster.call(method, request, { timeoutMs, metadata });
+    return cluster.callAsUser(method, request, withRealMembers({ timeoutMs, metadata }));
   }
 
   close(): void {
@@ -85,7 +85,7 @@ export class ClusterGateway {
   #gatewayTo(cluster: Cluster): HttpHandler {
     const { clock, logger } = this.#deps;
     const receiveBytesMax = this.#options.sendBytesMax ?? requestBytesDefault;
-    const methods = plainMethods({ cluster, clock });
+    const methods = plainMethods(cluster);
     const calls = new LocalCalls(methods, { clock, logger, maxReceiveBytes: receiveBytesMax });
     // The visitor's certificate, if any, is for the console and not for the cluster.
     return jsonGateway({ calls, clock, receiveBytesMax, isAuthEnabled: () => false });

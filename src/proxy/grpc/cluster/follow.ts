@@ -7,7 +7,6 @@ import { findCommonName, readCertificates } from "../../../platform/tls/index.ts
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Cluster } from "./cluster.ts";
-import type { OwnCalls } from "./own-calls.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 
@@ -44,20 +43,16 @@ export async function reloadFiles(cluster: Cluster, certFile: string, logger: Lo
 }
 
 /** Periodically replaces the configured endpoints with those of the current members. An interval of 0 disables this. */
-export function followMembers(
-  cluster: Cluster,
-  intervalMs: number,
-  { clock, logger, own }: FollowDeps & { readonly own: OwnCalls },
-): void {
+export function followMembers(cluster: Cluster, intervalMs: number, { clock, logger }: FollowDeps): void {
   if (intervalMs <= 0) return;
   const poll = async (): Promise<void> => {
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      const { members } = await own.call(MemberList, request, { timeoutMs: intervalMs + 5_000 });
+      const { members } = await cluster.callAsUser(MemberList, request, { timeoutMs: intervalMs + 5_000 });
       const endpoints = members.flatMap(({ isLearner, clientUrls }) => (isLearner ? [] : clientUrls));
       const isSame = String(endpoints.toSorted()) === String([...cluster.endpoints].sort());
       if (endpoints.length > 0 && !isSame) {
-        cluster.reconnect(endpoints);
+        cluster.useEndpoints(endpoints);
         logger.info("cluster membership changed", { endpoints });
       }
     } catch (error) {

@@ -1,19 +1,18 @@
-import type { ClientDeps } from "../../../client/light/index.ts";
 import type { Namespace } from "../../../client/namespace/index.ts";
 import { conversionsTo } from "../../../client/namespace/index.ts";
-import type { Clock } from "../../../platform/base/index.ts";
+import type { Clock, MemoryBudget } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
 import { type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
+import { keepAliveMethod, watchMethod } from "../../core/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { WatchHubs } from "../watch/watch-hubs.ts";
+import { proxyLimits } from "../limits.ts";
 import { converting, forwarded, passed, relayed } from "./forwarding.ts";
 import { KeyValue } from "./key-value.ts";
-import { keepAliveMethod, LeaseRenewals } from "./lease-renewals.ts";
 import { withOwnershipCheck } from "./leased-keys.ts";
-import type { MessageLog } from "./message-log.ts";
+import { type MessageLog, withStreamLog } from "./message-log.ts";
 import type { OwnedKeys } from "./owned-keys.ts";
-import { watchMethod } from "./watch-method.ts";
+import { watchLayer } from "./watch-layer.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
@@ -35,11 +34,9 @@ interface ServiceDeps {
   readonly cluster: Cluster;
   readonly namespace: Namespace;
   readonly clock: Clock;
-  readonly deps: ClientDeps;
   readonly metrics: Metrics;
   readonly isOrdered: boolean;
-  /** See `HubDeps`. */
-  readonly revisionBytesMax: number;
+  readonly budget: MemoryBudget;
   /** This is set only with --experimental-leasing-prefix. */
   readonly leasing: { readonly prefix: string; readonly owned: OwnedKeys } | undefined;
   /** If this is set, requests and responses are logged. */
@@ -49,8 +46,8 @@ interface ServiceDeps {
 }
 
 export function allMethods(deps: ServiceDeps): ServerMethod[] {
-  const { cluster, clock, namespace, memberList, messages, metrics, leasing } = deps;
-  const watchLog = messages?.of(Watch);
+  const { cluster, clock, namespace, memberList, messages, metrics, leasing, budget } = deps;
+  const { pool, identify } = cluster;
   const {
     etcd_grpc_proxy_cache_hits_total: hits,
     etcd_grpc_proxy_cache_misses_total: misses,
@@ -62,9 +59,21 @@ export function allMethods(deps: ServiceDeps): ServerMethod[] {
     ...deps,
     metrics: { hit: () => hits.inc(), missed: () => misses.inc(), holds: (entries) => held.set(entries) },
   });
-  const hubs = new WatchHubs({
-    ...deps,
-    onEvents: (events) => keyValue.onEvents(events),
+  const layer = watchLayer({
+    namespace,
+    revisionBytesMax: budget.fullBytes * proxyLimits.revisionShare,
+    onEvents({ header, events }) {
+      cluster.latest.noteHeader(header);
+      keyValue.onEvents(events);
+    },
+  });
+  const renewals = keepAliveMethod({ pool, identify, intervalMs: proxyLimits.renewalIntervalMs });
+  const watches = watchMethod({
+    pool,
+    identify,
+    budget,
+    layer,
+    outlastsOutages: true,
     metrics: { shared: (change) => shared.inc(change), repeated: (count) => repeated.inc(count) },
   });
   const conversions = conversionsTo(namespace);
@@ -72,16 +81,16 @@ export function allMethods(deps: ServiceDeps): ServerMethod[] {
   const forward =
     leasing === undefined ? named : withOwnershipCheck(leasing.prefix, { clock, forward: named, owned: leasing.owned });
   const special = new Map<string, ServerMethod>([
-    [LeaseKeepAlive.path, keepAliveMethod(new LeaseRenewals(deps), messages?.of(LeaseKeepAlive))],
+    [LeaseKeepAlive.path, withStreamLog(renewals, LeaseKeepAlive, messages?.of(LeaseKeepAlive))],
     [MemberList.path, memberList(keyValue.forward)],
-    [Watch.path, watchMethod({ ...deps, hubs, log: watchLog })],
+    [Watch.path, withStreamLog(watches, Watch, messages?.of(Watch))],
   ]);
   return servedMethods.map((method) => {
     const own = special.get(method.path);
     if (own !== undefined) return own;
     const log = messages?.of(method);
     const conversion = conversions.get(method.path);
-    if (method.responseStream) return relayed(method, { cluster, clock, conversion, log });
+    if (method.responseStream) return relayed(method, cluster, { conversion, log });
     const isRead = conversion !== undefined || leasing !== undefined || log !== undefined;
     return isRead ? forwarded(method, forward, log) : passed(method, keyValue.pass);
   });

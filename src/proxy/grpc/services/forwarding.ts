@@ -1,10 +1,8 @@
 // Calls that are forwarded without decoding.
 
 import type { Conversion } from "../../../client/namespace/index.ts";
-import type { Clock } from "../../../platform/base/index.ts";
 import {
-  LargeMessage,
-  type MessageCodec,
+  type LargeMessage,
   type ServerCall,
   type ServerMethod,
   StatusCode,
@@ -13,10 +11,8 @@ import {
   unary,
 } from "../../../wire/grpc/index.ts";
 import { formatGoError, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
+import { encoded, MemberCall, streamLimits } from "../../core/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { buildCallOptions } from "../cluster/credentials.ts";
-import { responseCopies } from "../cluster/receive.ts";
-import { proxyLimits } from "../limits.ts";
 import type { MethodLog } from "./message-log.ts";
 
 /** Handles an encoded request and returns an encoded response. @throws {StatusError} */
@@ -24,16 +20,6 @@ export type Forward = (path: string, message: Buffer, call: ServerCall) => Promi
 
 /** Like `Forward`, for a response that nobody reads in the proxy. A large one is passed on as it arrives. */
 export type Pass = (path: string, message: Buffer, call: ServerCall) => Promise<Buffer | LargeMessage>;
-
-/** A codec that passes encoded messages through unchanged. */
-export const encoded: MessageCodec<Buffer> = {
-  size: (message) => message.length,
-  writeBefore(message, into, end) {
-    message.copy(into, end - message.length);
-    return end - message.length;
-  },
-  decode: (bytes, start, end) => bytes.subarray(start, end),
-};
 
 /** Converts requests to the cluster, and their responses. */
 export function converting(forward: Forward, conversions: ReadonlyMap<string, Conversion>): Forward {
@@ -60,54 +46,43 @@ export function forwarded({ path }: MethodDescriptor, forward: Forward, log?: Me
   });
 }
 
+interface RelayOptions {
+  readonly conversion?: Conversion | undefined;
+  readonly log?: MethodLog | undefined;
+  readonly authorize?: Cluster["authorize"];
+}
+
 /** Creates a handler that forwards a server-streaming method, with backpressure from the client. */
 export function relayed(
-  method: MethodDescriptor,
-  {
-    cluster,
-    clock,
-    conversion,
-    log,
-  }: {
-    readonly cluster: Cluster;
-    readonly clock: Clock;
-    readonly conversion: Conversion | undefined;
-    readonly log: MethodLog | undefined;
-  },
+  { path }: MethodDescriptor,
+  cluster: Cluster,
+  { conversion, log, authorize }: RelayOptions,
 ): ServerMethod {
-  const { path } = method;
+  const wholeBytesMax = conversion === undefined && log === undefined ? 0 : undefined;
   return serverStreaming({ path, request: encoded, response: encoded }, async (message, call) => {
     log?.request(message);
-    const sent = conversion === undefined ? message : converted(message, conversion);
-    let wake: (() => void) | undefined;
-    call.onDrain(() => wake?.());
-    call.onOver(() => wake?.());
-    const { memory } = call;
-    await memory.grow(proxyLimits.callBytes);
-    const body = await cluster.open(sent, {
-      ...buildCallOptions(call, clock.monotonicMs()),
+    const request = cluster.toRequest(
       path,
-      memory,
-      aboveBytes: -1,
-    });
-    if (Buffer.isBuffer(body)) return call.end();
-    for (let length = await body.nextLength(); length !== undefined; length = await body.nextLength()) {
-      if (call.isCancelled) return;
-      if (conversion === undefined && log === undefined && length > proxyLimits.smallResponseBytes) {
-        await new Promise<void>((resolve) => call.sendLarge(new LargeMessage(body.source(length, resolve))));
-        continue;
-      }
-      await memory.grow(responseCopies * length);
-      const response = await body.read(length);
-      const shown = conversion?.response(response) ?? response;
-      log?.response(shown);
-      memory.shrink(responseCopies * length);
-      if (call.send(shown)) continue;
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-      });
-    }
-    call.end();
+      conversion === undefined ? message : converted(message, conversion),
+      cluster.optionsFor(call),
+    );
+    const metadata = [...request.metadata, ...((await authorize?.()) ?? [])];
+    await call.memory.grow(streamLimits.callBytes);
+    if (call.isCancelled) return;
+    const member: MemberCall = new MemberCall(
+      cluster.pool,
+      { ...request, metadata, wholeBytesMax },
+      {
+        onMessage(response) {
+          if (!Buffer.isBuffer(response)) return call.sendLarge(response);
+          const shown = conversion?.response(response) ?? response;
+          log?.response(shown);
+          member.setPaused(!call.send(shown));
+        },
+        onEnd: (error) => (error === undefined ? call.end() : call.fail(error)),
+      },
+    );
+    call.onDrain(() => member.setPaused(false));
   });
 }
 

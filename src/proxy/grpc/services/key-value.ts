@@ -4,10 +4,9 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import type { LargeMessage, ServerCall } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb, ProtobufError, services } from "../../../wire/protobuf/index.ts";
-import type { Cluster } from "../cluster/cluster.ts";
-import { buildCallOptions } from "../cluster/credentials.ts";
+import { listCredentials } from "../../core/index.ts";
+import type { Cluster, ForwardOptions } from "../cluster/cluster.ts";
 import { readRevision } from "../cluster/latest-header.ts";
-import { type ClientCall, receive, receiveWhole } from "../cluster/receive.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Forward, Pass } from "./forwarding.ts";
 import { RangeCache } from "./range-cache.ts";
@@ -27,7 +26,11 @@ interface KeyValueDeps {
   readonly metrics: CacheMetrics;
 }
 
-type KeyCall = ClientCall & { readonly wholeBytesMax: number };
+interface KeyCall extends ForwardOptions {
+  readonly path: string;
+  readonly call: ServerCall;
+  readonly wholeBytesMax: number;
+}
 
 interface CacheMetrics {
   hit(): void;
@@ -61,12 +64,12 @@ export class KeyValue {
     this.#deps.isOrdered ? this.forward(path, message, call) : this.#serve(message, this.#buildCall(path, call, 0));
 
   #buildCall(path: string, call: ServerCall, wholeBytesMax: number): KeyCall {
-    return { ...buildCallOptions(call, this.#deps.clock.monotonicMs()), path, memory: call.memory, wholeBytesMax };
+    return { ...this.#deps.cluster.optionsFor(call), path, call, wholeBytesMax };
   }
 
   async #serve(message: Buffer, options: KeyCall): Promise<Buffer | LargeMessage> {
     const { path } = options;
-    const send = () => receive(this.#deps.cluster, message, options);
+    const send = () => this.#deps.cluster.pass(options.path, message, options);
     if (path === Range.path) return this.#range(message, options);
     if (!changing.has(path)) return send();
     this.#invalidate(path, message);
@@ -79,12 +82,12 @@ export class KeyValue {
 
   async #range(message: Buffer, options: KeyCall): Promise<Buffer | LargeMessage> {
     const send = (wholeBytesMax = options.wholeBytesMax) =>
-      receive(this.#deps.cluster, message, { ...options, wholeBytesMax });
+      this.#deps.cluster.pass(options.path, message, { ...options, wholeBytesMax });
     const request = tryDecode(message, RangeRequest.decode);
     if (request === undefined) return send();
     if (!request.serializable) return send();
     // Members check read permissions, so responses to authenticated users are not cached.
-    const id = options.metadata?.length === 0 ? message.toString("latin1") : undefined;
+    const id = listCredentials(options.call.metadata).length === 0 ? message.toString("latin1") : undefined;
     const known = id === undefined ? undefined : this.#cache.get(id);
     const { metrics } = this.#deps;
     if (known !== undefined && !this.#isOutdated(known)) {
@@ -92,7 +95,7 @@ export class KeyValue {
       return known;
     }
     const { changes } = this.#cache;
-    const cachedBytesMax = id === undefined || options.memory.isShort ? 0 : proxyLimits.cachedResponseBytesMax;
+    const cachedBytesMax = id === undefined || options.call.memory.isShort ? 0 : proxyLimits.cachedResponseBytesMax;
     const response = await send(Math.max(cachedBytesMax, options.wholeBytesMax));
     if (!Buffer.isBuffer(response)) {
       if (id !== undefined) metrics.missed();
@@ -108,9 +111,9 @@ export class KeyValue {
   }
 
   /** Retries as a linearizable read, because the member is behind a revision that was already seen. */
-  #retryLinearizable(request: etcdserverpb.RangeRequest, options: ClientCall): Promise<Buffer> {
+  #retryLinearizable(request: etcdserverpb.RangeRequest, options: ForwardOptions): Promise<Buffer> {
     const message = RangeRequest.encode({ ...request, serializable: false });
-    return receiveWhole(this.#deps.cluster, message, options);
+    return this.#deps.cluster.forward(Range.path, message, options);
   }
 
   #isOutdated(response: Buffer): boolean {

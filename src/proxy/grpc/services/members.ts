@@ -4,7 +4,7 @@ import type { Namespace } from "../../../client/namespace/index.ts";
 import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
 import { type ServerMethod, unary } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
-import type { OwnCalls } from "../cluster/own-calls.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Forward } from "./forwarding.ts";
 
@@ -25,7 +25,7 @@ export interface ProxyGroup {
 }
 
 interface MemberDeps {
-  readonly own: OwnCalls;
+  readonly cluster: Cluster;
   readonly namespace: Namespace;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -55,13 +55,13 @@ function createMember(name: string, address: string): etcdserverpb.Member {
 
 async function registeredMembers(
   { prefix }: ProxyGroup,
-  { own, namespace, logger }: MemberDeps,
+  { cluster, namespace, logger }: MemberDeps,
 ): Promise<etcdserverpb.Member[]> {
   // "0" is the character after "/".
   const [key, rangeEnd] = [Buffer.from(`${prefix}/`), Buffer.from(`${prefix}0`)];
   try {
     const request = RangeRequest.create(namespace.range({ key, rangeEnd }));
-    const { kvs } = await own.call(Range, request);
+    const { kvs } = await cluster.callAsUser(Range, request);
     return kvs.flatMap(({ value }) => registeredIn(value.toString()));
   } catch (error) {
     logger.warn("cannot read the registered proxies", { prefix, error: formatError(error) });
@@ -115,32 +115,32 @@ export class Registration {
     if (this.#leaseId === undefined) return;
     const request = LeaseRevokeRequest.create({ id: this.#leaseId });
     const options = { timeoutMs: proxyLimits.stopGraceMs };
-    await this.#deps.own.call(LeaseRevoke, request, options).catch(() => {});
+    await this.#deps.cluster.callAsUser(LeaseRevoke, request, options).catch(() => {});
   }
 
   async #register(): Promise<bigint> {
-    const { own, namespace } = this.#deps;
+    const { cluster, namespace } = this.#deps;
     const { advertised, host, prefix, ttlSeconds } = this.#group;
     const grant = LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
-    const { id: lease } = await own.call(LeaseGrant, grant);
+    const { id: lease } = await cluster.callAsUser(LeaseGrant, grant);
     const entry = { Op: 0, Addr: advertised, Metadata: JSON.stringify({ name: host }) };
     const key = namespace.key(Buffer.from(`${prefix}/${advertised}`));
     const value = Buffer.from(JSON.stringify(entry));
     try {
-      await own.call(Put, PutRequest.create({ key, value, lease }));
+      await cluster.callAsUser(Put, PutRequest.create({ key, value, lease }));
     } catch (error) {
-      await own.call(LeaseRevoke, LeaseRevokeRequest.create({ id: lease })).catch(() => {});
+      await cluster.callAsUser(LeaseRevoke, LeaseRevokeRequest.create({ id: lease })).catch(() => {});
       throw error;
     }
     return lease;
   }
 
   async #renew(): Promise<void> {
-    const { own, logger } = this.#deps;
+    const { cluster, logger } = this.#deps;
     const { ttlSeconds } = this.#group;
     try {
       const request = LeaseKeepAliveRequest.create({ id: this.#leaseId! });
-      const { ttl } = await own.call(LeaseKeepAlive, request);
+      const { ttl } = await cluster.callAsUser(LeaseKeepAlive, request);
       if (ttl > 0n) this.#later((ttlSeconds * 1_000) / 3, () => this.#renew());
       else {
         logger.warn("session expired; registering again", { addr: this.#group.advertised });

@@ -1,6 +1,7 @@
 import type { Logger } from "../../../platform/base/index.ts";
+import { interceptStream, type ServiceMethod, streaming } from "../../../wire/grpc/index.ts";
 import { writeMessage } from "../../../wire/json/index.ts";
-import { type AnyCodec, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
+import { type AnyCodec, type AnyMessage, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
 
 /** Longer messages are truncated. */
 const textCharsMax = 4_096;
@@ -42,4 +43,27 @@ function formatMessage(codec: AnyCodec, bytes: Buffer): string {
     if (error instanceof ProtobufError) return "invalid";
     throw error;
   }
+}
+
+/** Logs the messages of a bidirectional method whose handler sends encoded responses. */
+export function withStreamLog(
+  served: ServiceMethod,
+  method: MethodDescriptor,
+  log: MethodLog | undefined,
+): ServiceMethod {
+  if (log === undefined || served.kind !== "streaming") return served;
+  return streaming(served.shape, (call) => {
+    const sendEncoded = (pieces: readonly Buffer[]): boolean => {
+      log.response(Buffer.concat(pieces));
+      return call.sendEncoded(pieces);
+    };
+    const onMessage: typeof call.onMessage = (listener) =>
+      call.onMessage((request) => {
+        log.request(method.request.encode(request as AnyMessage));
+        listener(request);
+      });
+    served.handle(
+      interceptStream(call, { onMessage, sendEncoded, send: (message) => sendEncoded([message as Buffer]) }),
+    );
+  });
 }

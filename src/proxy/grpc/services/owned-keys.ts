@@ -6,9 +6,8 @@
 import { Namespace } from "../../../client/namespace/index.ts";
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
-import type { Cluster, Hold } from "../cluster/cluster.ts";
-import { buildCallOptions, parseCaller } from "../cluster/credentials.ts";
-import { receiveWhole } from "../cluster/receive.ts";
+import { listCredentials } from "../../core/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Forward } from "./forwarding.ts";
 
@@ -41,7 +40,6 @@ interface OwnedKey {
 /** The proxy owns the keys it has acquired for as long as this lease lasts. */
 interface Session {
   readonly leaseId: bigint;
-  readonly hold: Hold;
   readonly ended: AbortController;
   /** Reads are served locally until this time, which is always before the lease can expire. */
   validUntilMs: MonotonicMs;
@@ -88,7 +86,6 @@ export class OwnedKeys {
       const { id, header } = await cluster.call(LeaseGrant, LeaseGrantRequest.create({ ttl }));
       const session = {
         leaseId: id,
-        hold: cluster.hold(),
         ended: new AbortController(),
         validUntilMs: sentMs + ownedMs,
       };
@@ -114,7 +111,7 @@ export class OwnedKeys {
     const session = this.#session;
     if (session === undefined || clock.monotonicMs() >= session.validUntilMs) return undefined;
     // Only members can check permissions, so a read with credentials is never served locally.
-    if (!isPlain(request) || parseCaller(call.metadata).metadata.length > 0) return undefined;
+    if (!isPlain(request) || listCredentials(call.metadata).length > 0) return undefined;
     const id = toId(request.key);
     const owned = this.#keys.get(id);
     if (owned !== undefined) {
@@ -140,12 +137,12 @@ export class OwnedKeys {
   }
 
   async #acquire(key: Buffer, session: Session, call: Call): Promise<Buffer | undefined> {
-    const { clock, cluster } = this.#deps;
+    const { cluster } = this.#deps;
     const id = toId(key);
     this.#acquiring.set(id, false);
     try {
-      const options = { ...buildCallOptions(call, clock.monotonicMs()), path: Txn.path, memory: call.memory };
-      const response = await receiveWhole(cluster, Txn.request.encode(this.#acquireRequest(key, session)), options);
+      const request = Txn.request.encode(this.#acquireRequest(key, session));
+      const response = await cluster.forward(Txn.path, request, cluster.optionsFor(call));
       const { header, responses, succeeded } = Txn.response.decode(response);
       cluster.latest.noteHeader(header);
       const [read = [], owner = []] = responses.map(({ responseRange }) => responseRange?.kvs);
@@ -223,21 +220,19 @@ export class OwnedKeys {
 
   /** Releases keys that others want to write. */
   async #listen(session: Session, startRevision: number): Promise<void> {
-    const { logger, namespace } = this.#deps;
-    const everything = this.#owners.watched({ key: none, rangeEnd: openEnd });
-    const options = { ...namespace.watched(everything), startRevision, noDelete: true };
+    const { cluster, logger, namespace } = this.#deps;
+    const range = namespace.watched(this.#owners.watched({ key: none, rangeEnd: openEnd }));
+    const filters = [etcdserverpb.FilterType.NODELETE];
+    const request = etcdserverpb.WatchCreateRequest.create({ ...range, filters, startRevision: BigInt(startRevision) });
     const { signal } = session.ended;
-    try {
-      for await (const { events } of session.hold.client.watch({ ...options, signal })) {
-        for (const { kv } of events) {
-          if (kv?.lease !== session.leaseId || !kv.value.equals(revocation)) continue;
-          const id = toId(this.#owners.shown(namespace.shown(kv.key)));
-          void this.#free(id, kv.createRevision);
-        }
+    const error = await cluster.watch(request, signal, ({ events, canceled }) => {
+      if (canceled) void this.#end(session);
+      for (const { kv } of events) {
+        if (kv?.lease !== session.leaseId || !kv.value.equals(revocation)) continue;
+        void this.#free(toId(this.#owners.shown(namespace.shown(kv.key))), kv.createRevision);
       }
-    } catch (error) {
-      if (!signal.aborted) logger.warn("ownership watch failed; releasing all owned keys", { error: String(error) });
-    }
+    });
+    if (!signal.aborted) logger.warn("ownership watch failed; releasing all owned keys", { error: String(error) });
     await this.#end(session);
   }
 
@@ -249,7 +244,7 @@ export class OwnedKeys {
       await this.#checkAccess();
       const request = LeaseKeepAliveRequest.create({ id: session.leaseId });
       const { ttl } = await cluster.call(LeaseKeepAlive, request, { timeoutMs: ownedMs });
-      if (ttl > 0n && cluster.isCurrent(session.hold)) session.validUntilMs = sentMs + ownedMs;
+      if (ttl > 0n) session.validUntilMs = sentMs + ownedMs;
       else await this.#end(session);
     } catch {
       if (clock.monotonicMs() >= session.validUntilMs) await this.#end(session);
@@ -263,9 +258,8 @@ export class OwnedKeys {
     this.#session = undefined;
     this.#keys.clear();
     session.ended.abort();
-    session.hold.release();
     const request = LeaseRevokeRequest.create({ id: session.leaseId });
-    const options = { timeoutMs: proxyLimits.stopGraceMs };
+    const options = { timeoutMs: this.#isStopped ? proxyLimits.stopGraceMs : ownedMs };
     await cluster.call(LeaseRevoke, request, options).catch(() => {});
     if (!this.#isStopped) clock.after(renewalMs, () => void this.start());
   }

@@ -8,19 +8,16 @@ import type {
   RequestHead,
   StreamReceiver,
 } from "../../../wire/http2/index.ts";
+import type { ClientSession } from "../../core/index.ts";
+import { loopText, methodAt, type ProxiedMethod } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
-import type { ClientSession } from "../members/member-pool.ts";
-import { methodAt, type ProxiedMethod } from "../methods.ts";
-import { loopText } from "../upstream/probe.ts";
-import { type CallDeps, type CallRequest, type CallStart, endCall, readonlyText } from "./call-deps.ts";
+import { type CallRequest, endCall, readonlyText } from "./call-deps.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { type HeaderForwarder, viaField } from "./headers.ts";
 import { ReadCheck } from "./read-check.ts";
-import { RenewalRelay } from "./renewal-relay.ts";
-import { WatchRelay } from "./watch-relay.ts";
+import { ServedMethods, type ServedMethodsDeps } from "./served-methods.ts";
 
-interface RouterOptions extends CallDeps {
-  readonly headers: HeaderForwarder;
+interface RouterOptions extends ServedMethodsDeps {
   /** If true, writes are rejected. */
   readonly isReadonly: boolean;
   /** Handles requests that are not gRPC. */
@@ -32,6 +29,7 @@ const discardingReceiver: StreamReceiver = { onData() {}, onTrailers() {}, onRes
 
 type ParsedHeaders =
   | { readonly kind: "plain" }
+  | { readonly kind: "served" }
   | { readonly kind: "refused"; readonly code: StatusCode; readonly message: string }
   | { readonly kind: "call"; readonly request: CallRequest; readonly isChecked: boolean };
 
@@ -43,13 +41,15 @@ class CachedHead {
   }
 }
 
-/** Routes each HTTP/2 request to the relay for its method. */
+/** Routes each HTTP/2 request by its method. */
 export class CallRouter implements RequestHandler {
   readonly #options: RouterOptions;
+  readonly #served: ServedMethods;
   readonly #sessions = new WeakMap<Peer, ClientSession>();
 
   constructor(options: RouterOptions) {
     this.#options = options;
+    this.#served = new ServedMethods(options, (peer) => this.#sessionOf(peer));
   }
 
   onRequest(stream: Http2Stream, head: RequestHead, isLast: boolean): StreamReceiver {
@@ -57,13 +57,16 @@ export class CallRouter implements RequestHandler {
     const { reading } = head.reading as CachedHead;
     if (reading.kind === "plain") return this.#options.onPlainRequest(stream, head, isLast);
     if (reading.kind === "refused") return this.#refuse(stream, reading);
+    if (reading.kind === "served") return this.#served.handler.onRequest(stream, head, isLast);
     const { kind, isEssential, refusal } = classifyCall(head.path);
     stream.memory.classify(kind);
     stream.memory.isEssential = isEssential;
     if (!stream.memory.tryGrow(callLimits.stateBytes)) return this.#refuse(stream, refusal);
-    const start = { client: stream, request: reading.request, session: this.#sessionOf(stream) };
+    const { request } = reading;
+    const session = request.method.needsLeader ? this.#options.pool.leaderSession() : this.#sessionOf(stream.peer);
+    const start = { client: stream, request, session };
     if (reading.isChecked) return new ReadCheck(start, this.#options, isLast);
-    return this.#begin(start, isLast);
+    return new ForwardedCall(start, this.#options, isLast);
   }
 
   #refuse(stream: Http2Stream, { code, message }: { code: StatusCode; message: string }): StreamReceiver {
@@ -72,14 +75,7 @@ export class CallRouter implements RequestHandler {
     return discardingReceiver;
   }
 
-  #begin(start: CallStart, isLast: boolean): StreamReceiver {
-    const { kind } = start.request.method;
-    if (kind === "watch") return new WatchRelay(start, this.#options, isLast);
-    if (kind === "renewals") return new RenewalRelay(start, this.#options, isLast);
-    return new ForwardedCall(start, this.#options, isLast);
-  }
-
-  #sessionOf({ peer }: Http2Stream): ClientSession {
+  #sessionOf(peer: Peer): ClientSession {
     let session = this.#sessions.get(peer);
     if (session === undefined) {
       session = { upstream: undefined };
@@ -104,6 +100,7 @@ export class CallRouter implements RequestHandler {
     if (isReadonly && (method.kind === "write" || method.kind === "renewals")) {
       return { kind: "refused", code: StatusCode.unimplemented, message: readonlyText };
     }
+    if (this.#served.has(head)) return { kind: "served" };
     const timeout = head.get("grpc-timeout");
     return {
       kind: "call",
@@ -129,11 +126,8 @@ class ParsedRequest implements CallRequest {
     method: ProxiedMethod,
     options: { readonly timeoutMs: number | undefined; readonly headers: HeaderForwarder },
   ) {
-    // Compressed messages cannot be tracked, so such streams are forwarded unchanged.
-    const encoding = head.get("grpc-encoding") ?? "identity";
-    const isFollowed = method.kind === "watch" || method.kind === "renewals";
     this.head = head;
-    this.method = isFollowed && encoding !== "identity" ? { kind: "write" } : method;
+    this.method = method;
     this.timeoutMs = options.timeoutMs;
     this.#forwarder = options.headers;
   }

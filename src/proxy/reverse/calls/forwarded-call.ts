@@ -1,162 +1,281 @@
-import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
-import { ErrorCode, type ResponseHead } from "../../../wire/http2/index.ts";
+import type { ConnectionUse } from "../../../client/policy/index.ts";
+import { Holding, type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
+import { classifyCall } from "../../../wire/grpc/index.ts";
+import {
+  ErrorCode,
+  type Http2Stream,
+  type OutgoingHeaders,
+  type ResponseHead,
+  type ResponseReceiver,
+  type StreamReceiver,
+  WindowTuner,
+} from "../../../wire/http2/index.ts";
+import {
+  chooseLane,
+  lostText,
+  type MemberLink,
+  takesSingleRequest,
+  type Member,
+  upstreamLimits,
+} from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
-import type { Upstream } from "../upstream/upstream.ts";
-import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
+import { type CallDeps, type CallStart, endCall } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { isFromLearner, responseHeaders, withTimeout } from "./headers.ts";
-import { MemberAttempt, Relay } from "./relay.ts";
+import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 
 /**
- * A call of any kind, streamed in both directions. The request is buffered until a member responds. It is retried only
- * if it is a read, or if no member can have executed it.
+ * A call that passes without being decoded, with backpressure in both directions. The request is buffered until a
+ * member responds. It is retried only if it is a read, or if no member can have executed it.
  */
-export class ForwardedCall extends Relay<Attempt> {
+export class ForwardedCall implements StreamReceiver, RequestSink {
+  readonly client: Http2Stream;
+  /** The size of the request so far. */
+  requestBytes = 0;
+  /** Whether the response headers were sent to the client. */
+  hasHead = false;
+  readonly #start: CallStart;
+  readonly #deps: CallDeps;
+  readonly #startMs: MonotonicMs;
+  readonly #requestBuffer: RequestBuffer;
+  readonly #holding: Holding;
   /** The request so far; undefined once it cannot be sent again. */
   #kept: Buffer[] | undefined = [];
-  #keptBytes = 0;
+  /** The bytes received from the client that were not yet returned to its flow control window. */
+  #owedBytes = 0;
+  #attempt: Attempt | undefined;
+  #attempts = 0;
+  #stopWaiting: (() => void) | undefined;
   #isWhole: boolean;
-  /** Set when the request first has to wait. */
-  #deadlineMs: MonotonicMs | undefined;
+  #hasMoved = false;
+  #isOver = false;
 
   constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
-    super(start, deps);
+    this.client = start.client;
+    this.#start = start;
+    this.#deps = deps;
+    this.#startMs = deps.clock.monotonicMs();
     this.#isWhole = isWhole;
-    this.send();
+    this.#holding = new Holding(start.client.memory);
+    this.#requestBuffer = new RequestBuffer(start.client, this, {
+      isSingle: takesSingleRequest(start.request.head.path),
+    });
+    this.#acquire();
   }
 
   // Events from the client
 
+  onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    this.#requestBuffer.push(bytes, start, end, isLast);
+  }
+
+  /** gRPC requests have no trailers: they end like a body. */
+  onTrailers(): void {
+    this.#requestBuffer.push(Buffer.alloc(0), 0, 0, true);
+  }
+
   onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
-    const length = end - start;
+    const member = this.#attempt?.member;
     this.#isWhole = isLast;
-    if (this.#kept !== undefined) this.#keep(bytes, start, end);
-    const member = this.attempt?.member;
-    if (member !== undefined && copyBytes(member, bytes, start, end)) this.requestBuffer.consume(length);
-    else this.owedBytes += length;
+    this.requestBytes += end - start;
+    // While the call waits for a member, this is the only copy of the request, so the size limit does not apply.
+    if (this.requestBytes > callLimits.keptBytesMax && member !== undefined) this.#kept = undefined;
+    this.#kept?.push(bytes.subarray(start, end));
+    if (member !== undefined && copyBytes(member, bytes, start, end)) this.#requestBuffer.consume(end - start);
+    else this.#owedBytes += end - start;
     if (isLast) member?.finish();
     this.#chargeKept();
   }
 
+  /** The member has not seen the message, so the client may send it again. */
+  onNoMemory(): void {
+    const { code, message } = classifyCall(this.#start.request.head.path).refusal;
+    this.#fail(code, message);
+  }
+
+  onReset(): void {
+    this.#end(undefined);
+  }
+
+  onDrain(): void {
+    this.#attempt?.returnOwed();
+  }
+
   // Events from the member
 
-  override head(head: ResponseHead): void {
+  head(head: ResponseHead): void {
     this.#kept = undefined;
     this.#chargeKept();
-    super.head(head);
+    this.hasHead = true;
+    this.client.sendHeaders(responseHeaders(head));
   }
 
-  override memberDrained(): void {
-    super.memberDrained();
+  /** Reopens the client's flow control window. */
+  memberDrained(): void {
+    this.#requestBuffer.consume(this.#owedBytes);
+    this.#owedBytes = 0;
     this.#chargeKept();
   }
 
-  /** Sends response bytes to the client. Returns false if the client's send queue is full. */
-  pass(bytes: Buffer, start: number, end: number): boolean {
-    return copyBytes(this.client, bytes, start, end);
-  }
-
-  ended(trailers: ResponseHead | undefined): void {
-    this.isOver = true;
-    this.client.finish(trailers && responseHeaders(trailers));
-    this.deps.ended(undefined);
-  }
-
-  /** @param isUntouched - The member cannot have executed anything. */
-  lost(isUntouched: boolean): void {
-    this.attempt = undefined;
-    if ((isUntouched || this.#isRead) && this.#isRepeatable) this.send();
-    else this.fail(StatusCode.unavailable, lostText);
-  }
-
-  /** Whether to retry a read: this member is unavailable and another one is available. */
-  canRetryElsewhere(upstream: Upstream): boolean {
-    return this.#isRead && this.canResend(upstream);
-  }
-
-  /** Whether a request that this member has not executed can go to another one. */
-  canResend(upstream: Upstream): boolean {
-    return this.#isRepeatable && this.deps.pool.hasBetterThan(upstream);
-  }
-
-  get #isRead(): boolean {
-    return this.start.request.method.kind === "read";
-  }
-
-  get #isRepeatable(): boolean {
-    return this.#kept !== undefined && this.attempts < callLimits.attemptsMax;
-  }
-
-  /** Charges the bytes kept for a retry. `owedBytes` are excluded, because they are still charged as stream input. */
-  #chargeKept(): void {
-    this.holding.set(this.#kept === undefined ? 0 : Math.max(0, this.#keptBytes - this.owedBytes));
-  }
-
-  #keep(bytes: Buffer, start: number, end: number): void {
-    this.#keptBytes += end - start;
-    // While the call waits for a member, this is the only copy of the request, so the size limit does not apply.
-    const isKept = this.#keptBytes <= callLimits.keptBytesMax || this.attempt === undefined;
-    if (isKept) this.#kept!.push(bytes.subarray(start, end));
-    else this.#kept = undefined;
-  }
-
-  protected send(): void {
-    const { request, session } = this.start;
-    const upstream = this.deps.pool.upstreamFor(session);
-    const connection = upstream?.connection(this.lane);
-    if (upstream === undefined || connection === undefined) {
-      const timeoutMs = request.timeoutMs ?? Number.POSITIVE_INFINITY;
-      this.#deadlineMs ??= this.deps.clock.monotonicMs() + timeoutMs;
-      this.waitForMember(Math.min(callLimits.memberWaitMs, this.#leftMs()));
-      return;
+  ended(trailers: ResponseHead | undefined, upstream: Member): void {
+    if (!this.hasHead && trailers !== undefined) {
+      const isLearner = isFromLearner(trailers);
+      if (isLearner) upstream.markLearner();
+      const hasLeft =
+        (isLearner || trailers.get("grpc-status") === "14") && this.#deps.pool.leave(this.#start.session, upstream);
+      if (hasLeft && this.#retry(isLearner)) return;
     }
-    this.attempts++;
-    const isBodyless = this.#isWhole && this.#keptBytes === 0;
-    const all = request.headers(connection.peer.isEncrypted);
-    const headers = this.#deadlineMs === undefined ? all : withTimeout(all, this.#leftMs());
-    const attempt = new Attempt(this, upstream, this.deps);
-    attempt.member = connection.request(headers, attempt, isBodyless);
-    this.attempt = attempt;
-    if (this.#keptBytes === 0) return;
-    const { member } = attempt;
-    if (member.sendPieces(this.#kept ?? [])) this.memberDrained();
-    if (this.#keptBytes > callLimits.keptBytesMax) this.#kept = undefined;
+    this.#end(undefined);
+    this.client.finish(trailers && responseHeaders(trailers));
+  }
+
+  lost(cause: "unsent" | "lost" | "stalled"): void {
+    this.#hasMoved ||= cause === "stalled";
+    if (!this.#retry(cause === "unsent")) this.#fail(StatusCode.unavailable, lostText);
+  }
+
+  #retry(isUnprocessed: boolean): boolean {
+    const isSafe = isUnprocessed || this.#start.request.method.kind === "read";
+    if (!isSafe || this.#kept === undefined || this.#attempts >= upstreamLimits.attemptsMax) return false;
+    this.#attempt = undefined;
+    this.#acquire();
+    return true;
+  }
+
+  /** Charges the bytes kept for a retry. Owed bytes are excluded, because they are still charged as stream input. */
+  #chargeKept(): void {
+    this.#holding.set(this.#kept === undefined ? 0 : Math.max(0, this.requestBytes - this.#owedBytes));
+  }
+
+  #acquire(): void {
+    const { pool, clock } = this.#deps;
+    const { request, session } = this.#start;
+    const lane = chooseLane(this.client.memory);
+    const ready = this.#attempts === 0 ? pool.upstreamFor(session)?.dialer.link(lane) : undefined;
+    if (ready !== undefined) {
+this.#send(ready, request.headers(ready.connection.peer.isEncrypted));
+return;
+}
+    const leftMs = (): number => this.#startMs + (request.timeoutMs ?? Number.POSITIVE_INFINITY) - clock.monotonicMs();
+    const waitMs = Math.max(0, Math.min(upstreamLimits.memberWaitMs, leftMs()));
+    this.#stopWaiting = pool.acquire({ session, lane, waitMs }, (link) => {
+      if (link === undefined) this.#fail(StatusCode.unavailable, pool.formatNoMemberError());
+      else this.#send(link, withTimeout(request.headers(link.connection.peer.isEncrypted), leftMs()));
+    });
+  }
+
+  #send(link: MemberLink, headers: OutgoingHeaders): void {
+    // A call moves only once, because it may itself be what stalls the members.
+    const use = this.#hasMoved ? movedUse : this.#start.request.method.use;
+    this.#attempts++;
+    this.#attempt = new Attempt(this, link, { headers, use, isBodyless: this.#isWhole && this.requestBytes === 0 });
+    if (this.requestBytes === 0) return;
+    const { member } = this.#attempt;
+    if (member.sendPieces(this.#kept!)) this.memberDrained();
+    if (this.requestBytes > callLimits.keptBytesMax) this.#kept = undefined;
     if (this.#isWhole) member.finish();
   }
 
-  #leftMs(): number {
-    return this.#deadlineMs! - this.deps.clock.monotonicMs();
+  #fail(code: StatusCode, message: string): void {
+    if (this.#isOver) return;
+    this.#end(code);
+    endCall(this.client, { code, message, hasHead: this.hasHead });
+  }
+
+  #end(status: StatusCode | undefined): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#stopWaiting?.();
+    this.#attempt?.close();
+    this.#deps.ended(status);
   }
 }
 
-class Attempt extends MemberAttempt<ForwardedCall> {
-  #hasHead = false;
+type Use = Pick<ConnectionUse, "kind" | "onStall">;
+const movedUse: Use = { kind: "call", onStall: "wait" };
+
+/** One attempt of a call: its stream to one member. */
+class Attempt implements ResponseReceiver, ConnectionUse {
+  readonly member: Http2Stream;
+  kind: Use["kind"];
+  onStall: Use["onStall"];
+  readonly #call: ForwardedCall;
+  readonly #link: MemberLink;
+  readonly #startMs: MonotonicMs;
+  readonly #release: () => void;
+  /** The bytes received from the member that were not yet returned to its flow control window. */
+  #owedBytes = 0;
+  #window: WindowTuner | undefined;
+
+  constructor(
+    call: ForwardedCall,
+    link: MemberLink,
+    request: { headers: OutgoingHeaders; use: Use; isBodyless: boolean },
+  ) {
+    this.#call = call;
+    this.#link = link;
+    this.#startMs = link.deps.clock.monotonicMs();
+    this.kind = request.use.kind;
+    this.onStall = request.use.onStall;
+    this.member = link.connection.request(request.headers, this, request.isBodyless);
+    this.#release = link.use(this);
+  }
+
+  get requestBytes(): number {
+    return this.#call.requestBytes;
+  }
 
   onHead(head: ResponseHead, isLast: boolean): void {
-    if (!isLast) {
-      this.#hasHead = true;
-      this.relay.head(head);
+    if (isLast) {
+      this.#release();
+      this.#call.ended(head, this.#link.upstream);
       return;
     }
-    const isRejection = !this.#hasHead && head.get("grpc-status") === "14";
-    this.end();
-    if (!this.#hasHead && isFromLearner(head) && this.relay.canResend(this.upstream)) {
-      this.upstream.markLearner();
-      this.relay.lost(true);
-    } else if (isRejection && this.relay.canRetryElsewhere(this.upstream)) this.relay.lost(false);
-    else this.relay.ended(head);
+    // From now on the client sets the pace, and the call cannot be repeated.
+    if (this.onStall !== "wait") {
+      this.kind = "stream";
+      this.onStall = "fail";
+    }
+    this.#call.head(head);
   }
 
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
-    this.passed(end - start, this.relay.pass(bytes, start, end));
-    if (!isLast || this.isOver) return;
-    this.end();
-    this.relay.ended(undefined);
+    const { client } = this.#call;
+    this.#window ??= new WindowTuner(this.member, {
+      memory: client.memory,
+      roundTripMs: this.#link.deps.clock.monotonicMs() - this.#startMs,
+    });
+    if (copyBytes(client, bytes, start, end)) this.#window.consume(end - start);
+    else this.#owedBytes += end - start;
+    if (isLast) this.#call.ended(undefined, this.#link.upstream);
   }
 
   onReset(code: ErrorCode): void {
-    if (this.isOver) return;
-    this.end();
-    this.relay.lost(code === ErrorCode.refusedStream && !this.#hasHead);
+    this.#release();
+    this.#call.lost(code === ErrorCode.refusedStream ? "unsent" : "lost");
+  }
+
+  onTrailers(): void {}
+
+  onDrain(): void {
+    this.#call.memberDrained();
+  }
+
+  /** Reopens the member's flow control window when the client has caught up. */
+  returnOwed(): void {
+    const bytes = this.#owedBytes;
+    this.#owedBytes = 0;
+    if (!this.member.isClosed) this.#window?.consume(bytes);
+  }
+
+  /** Implements `ConnectionUse`. */
+  cancel(): void {
+    this.close();
+    this.#call.lost("stalled");
+  }
+
+  close(): void {
+    this.#release();
+    this.member.reset(ErrorCode.cancel);
   }
 }

@@ -1,10 +1,10 @@
 import { StatusCode } from "../../../platform/base/index.ts";
 import type { StreamReceiver } from "../../../wire/http2/index.ts";
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
+import { prefixBytes } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
 import { type CallDeps, type CallStart, endCall, readonlyText } from "./call-deps.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
-import { prefixBytes } from "./message-splitter.ts";
 
 /** Holds a unary request at a read-only proxy until its message shows whether it writes. */
 export class ReadCheck implements StreamReceiver {

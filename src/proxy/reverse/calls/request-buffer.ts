@@ -1,6 +1,6 @@
 import type { Http2Stream } from "../../../wire/http2/index.ts";
+import { prefixBytes } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
-import { prefixBytes } from "./message-splitter.ts";
 
 export interface RequestSink {
   /** Request bytes that may go to a member. Call `RequestBuffer.consume` when it can accept more. */

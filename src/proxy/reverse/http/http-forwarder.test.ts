@@ -6,14 +6,14 @@ import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { Turns } from "../../../platform/base/index.ts";
-import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { RealClock } from "../../../platform/host/index.ts";
+import type { MemberPool } from "../../core/index.ts";
 import { HeaderForwarder } from "../calls/headers.ts";
-import type { MemberPool } from "../members/member-pool.ts";
-import type { Upstream } from "../upstream/upstream.ts";
 import { HttpForwarder } from "./http-forwarder.ts";
 import { Http1Proxy } from "./http1-proxy.ts";
 import { PlainProxy } from "./plain-proxy.ts";
+
+const agent = new Agent({ keepAlive: true });
 
 async function listen(t: TestContext, server: ReturnType<typeof createServer>): Promise<number> {
   server.listen(0, "127.0.0.1");
@@ -26,30 +26,32 @@ async function listen(t: TestContext, server: ReturnType<typeof createServer>): 
 }
 
 /** A proxy in front of these members, each given as a request handler. @returns the proxy's port */
-async function serve(t: TestContext, ...members: RequestListener[]): Promise<number> {
-  const upstreams = await Promise.all(
+async function serve(t: TestContext, ...members: (RequestListener | "closed")[]): Promise<number> {
+  const links = await Promise.all(
     members.map(async (member) => {
-      const port = await listen(t, createServer(member));
-      return { url: `http://127.0.0.1:${port}`, onFailure: new Set(), failed() {} };
+      const server = createServer(member === "closed" ? undefined : member);
+      const port = await listen(t, server);
+      if (member === "closed") server.close();
+      return { endpoint: `http://127.0.0.1:${port}`, upstream: {}, useBeside: () => () => {} };
     }),
   );
   let turn = 0;
   const pool = {
-    upstreamFor: () => upstreams[turn++ % upstreams.length] as unknown as Upstream,
+    acquire: (_: unknown, onLink: (link: unknown) => void) => onLink(links[turn++ % links.length]),
+    leave: () => true,
   } as unknown as MemberPool;
-  const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
   const proxy = new PlainProxy({
     pool,
     headers: new HeaderForwarder("test"),
     turns: new Turns(new RealClock()),
+    advertisedUrls: [],
     isReadonly: false,
     onResponse() {},
     access: { hosts: ["*"], corsOrigins: undefined },
     metrics: async () => "",
     forwarder: new HttpForwarder({
       pool,
-      clock: new ManualClock(),
       readTimeoutMs: 0,
       transportFor: () => ({ agent, host: undefined }),
     }),
@@ -113,4 +115,23 @@ test("a forwarded request carries X-Forwarded-For and Via", async (t) => {
   assert.equal(headers["x-forwarded-for"], "127.0.0.1");
   assert.equal(headers.via, "2 test");
   assert.equal(headers["x-hop"], undefined);
+});
+
+const put = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
+
+for (const code of ["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH"]) {
+  test(`a write is not repeated if its established connection ends with ${code}`, async (t) => {
+    let writes = 0;
+    const port = await serve(t, () => {
+      writes++;
+      for (const socket of Object.values(agent.sockets).flat()) socket!.destroy(Object.assign(new Error(code), { code }));
+    });
+    assert.match(await exchange(port, put), /^HTTP\/1.1 502/);
+    assert.equal(writes, 1);
+  });
+}
+
+test("a write that got no connection goes to another member", async (t) => {
+  const port = await serve(t, "closed", (_, outgoing) => void outgoing.end("written"));
+  assert.match(await exchange(port, put), /^HTTP\/1.1 200.*written/s);
 });

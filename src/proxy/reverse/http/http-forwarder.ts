@@ -6,12 +6,18 @@ import {
   request as openRequest,
   type RequestOptions,
 } from "node:http";
-import type { Readable } from "node:stream";
+import type { Duplex, Readable } from "node:stream";
 import { parseUrlAddress } from "../../../platform/address/index.ts";
-import type { Clock, Reservation } from "../../../platform/base/index.ts";
-import { callLimits, httpLimits } from "../limits.ts";
-import type { ClientSession, MemberPool } from "../members/member-pool.ts";
-import type { Upstream } from "../upstream/upstream.ts";
+import type { Reservation } from "../../../platform/base/index.ts";
+import {
+  type ClientSession,
+  type MemberLink,
+  type MemberPool,
+  type ProxiedMethod,
+  type Member,
+  upstreamLimits,
+} from "../../core/index.ts";
+import { httpLimits } from "../limits.ts";
 
 /** A request on its way to a member, received over any HTTP version. */
 interface ForwardedRequest {
@@ -22,12 +28,27 @@ interface ForwardedRequest {
   readonly body: Readable;
   /** The length of the body, or undefined if it is unknown. */
   readonly bodyBytes: number | undefined;
-  /** The request may be retried even after a member has received it. */
-  readonly isRead: boolean;
+  readonly kind: ProxiedMethod;
   readonly session: ClientSession;
   readonly memory: Reservation;
   /** `listener` runs once if the client disconnects before the response is complete. */
   onGone(listener: () => void): void;
+}
+
+export interface MemberResponse {
+  readonly response: IncomingMessage;
+  /** The connection, if the member has accepted a websocket. */
+  readonly tunnel?: Duplex;
+}
+
+/** What the proxy records about a request, over all its attempts. */
+interface Progress {
+  /** A connection to a member has carried it. No error code can tell that, so it is set when there is a connection. */
+  isSent: boolean;
+  hasMoved: boolean;
+  isClientGone: boolean;
+  /** Ends the current attempt. */
+  abort(reason: string): void;
 }
 
 /** How a member is reached over HTTP/1.1. */
@@ -39,7 +60,6 @@ export interface MemberTransport {
 
 interface HttpForwarderOptions {
   readonly pool: MemberPool;
-  readonly clock: Clock;
   transportFor(url: URL): MemberTransport;
   /** How long a member may take for a response, or for the next part of it; 0: no timeout. */
   readonly readTimeoutMs: number;
@@ -53,6 +73,7 @@ export class NoMemberError extends Error {
 /** Sends plain HTTP requests to members over HTTP/1.1. */
 export class HttpForwarder {
   readonly #options: HttpForwarderOptions;
+  readonly #lastLinks = new WeakMap<Member, MemberLink>();
 
   constructor(options: HttpForwarderOptions) {
     this.#options = options;
@@ -72,34 +93,128 @@ export class HttpForwarder {
     request.memory.awaitClient(true);
     const kept = isKept ? await readWhole(request.body) : undefined;
     if (isKept) request.memory.awaitClient(false);
+    const headers = { ...request.headers, ...chooseFraming(kept?.length ?? request.bodyBytes) };
+    const isRepeatable = ["read", "watch", "renewals"].includes(request.kind.kind);
+    return (await this.#send({ ...request, headers }, { kept, isRepeatable })).response;
+  }
+
+  /**
+   * Opens a websocket. No body is forwarded: a member that expected one would take it from the next client's request
+   * on the same connection.
+   */
+  upgrade(request: ForwardedRequest): Promise<MemberResponse> {
+    return this.#send(request, { kept: Buffer.alloc(0), isRepeatable: request.kind.use.onStall === "move" });
+  }
+
+  async #send(
+    request: ForwardedRequest,
+    { kept, isRepeatable }: { kept: Buffer | undefined; isRepeatable: boolean },
+  ): Promise<MemberResponse> {
+    const { pool } = this.#options;
+    const session = request.kind.needsLeader ? pool.leaderSession() : request.session;
+    const progress: Progress = { isSent: false, hasMoved: false, isClientGone: false, abort() {} };
+    request.onGone(() => {
+      progress.isClientGone = true;
+      progress.abort("the client has left");
+    });
     for (let attempt = 1; ; attempt++) {
-      const upstream = await this.#reach(request.session);
-      const framing = chooseFraming(kept?.length ?? request.bodyBytes);
-      const headers = { ...request.headers, ...framing };
-      const outgoing = this.open(upstream, { ...request, headers });
+      const link = await new Promise<MemberLink | undefined>((resolve) =>
+        pool.acquire({ session, lane: "common" }, resolve),
+      );
+      if (link === undefined || progress.isClientGone) throw new NoMemberError("no member can be reached");
+      const mayRepeat = (): boolean =>
+        kept !== undefined && (isRepeatable || !progress.isSent) && attempt < upstreamLimits.attemptsMax;
       try {
-        return await this.#exchange(outgoing, request, kept);
+        const result = await this.#exchange(link, request, { kept, progress });
+        const isUnavailable = result.response.statusCode === 503 && request.target.startsWith("/v3");
+        if (!isUnavailable || !pool.leave(session, link.upstream) || !mayRepeat()) return result;
+        result.response.destroy();
       } catch (error) {
-        const isUntouched = kept !== undefined && isDialFailure(error);
-        const mayRepeat = isUntouched || (kept !== undefined && request.isRead);
-        if (!mayRepeat || attempt >= callLimits.attemptsMax) throw error;
-        if (isDialFailure(error)) upstream.failed(String(error));
+        if (progress.isClientGone) throw error;
+        if (!progress.isSent) pool.leave(session, link.upstream);
+        if (!mayRepeat()) throw error;
       }
     }
   }
 
-  /** Opens a request to this member. The caller sends the body. */
-  open(
-    upstream: Upstream,
-    { method, target, headers }: Pick<ForwardedRequest, "method" | "target" | "headers">,
-  ): ClientRequest {
+  /** Makes one attempt. It has a connection of its own, but fails over together with the calls on `link`. */
+  #exchange(
+    link: MemberLink,
+    request: ForwardedRequest,
+    { kept, progress }: { kept: Buffer | undefined; progress: Progress },
+  ): Promise<MemberResponse> {
+    const { body, memory, kind } = request;
+    const outgoing = this.#open(link, request);
+    let tunnel: Duplex | undefined;
+    const abort = (reason: string): void => void (tunnel ?? outgoing).destroy(new Error(reason));
+    const cancel = ({ message }: Error): void => {
+      progress.hasMoved = true;
+      abort(message);
+    };
+    // A read moves only once, because it may itself be what stalls the members.
+    const onStall = progress.hasMoved && kind.kind === "read" ? "wait" : kind.use.onStall;
+    let release = link.useBeside({ kind: kind.use.kind, onStall, requestBytes: 0, cancel });
+    const end = (): void => release();
+    const keepAsStream = (): void => {
+      const isMovable = kind.kind === "watch" || kind.kind === "renewals";
+      if (kind.use.onStall === "wait") return;
+      release();
+      release = link.useBeside({
+        kind: "stream",
+        onStall: isMovable ? "move" : "fail",
+        requestBytes: 0,
+        cancel,
+      });
+    };
+    progress.abort = abort;
+    outgoing.once("close", () => (tunnel === undefined ? end() : tunnel.once("close", end)));
+    outgoing.once("socket", (socket) => {
+      const markSent = (): void => {
+        progress.isSent = true;
+        socket.setKeepAlive(true, httpLimits.keepAliveMs);
+      };
+      if (socket.connecting) socket.prependOnceListener("connect", markSent);
+      else markSent();
+    });
+    return new Promise((resolve, reject) => {
+      outgoing.on("error", reject);
+      outgoing.once("upgrade", (response, socket, rest) => {
+        tunnel = socket;
+        socket.unshift(rest);
+        keepAsStream();
+        resolve({ response, tunnel });
+      });
+      outgoing.once("response", (response) => {
+        // The head of a renewal's response may come before its result, which can then still be requested elsewhere.
+        if (kind.kind === "renewals" && kept !== undefined && kept.length > 0) {
+          response.on("error", reject).once("readable", () => resolve({ response }));
+        } else {
+          keepAsStream();
+          resolve({ response });
+        }
+      });
+      if (kept !== undefined) outgoing.end(kept);
+      else {
+        body.on("data", () => memory.awaitClient(true)).pipe(outgoing);
+        body.on("pause", () => memory.awaitClient(false)).on("end", () => memory.awaitClient(false));
+      }
+    });
+  }
+
+  #open(link: MemberLink, { method, target, headers }: ForwardedRequest): ClientRequest {
+    const { upstream } = link;
     const { readTimeoutMs } = this.#options;
-    const url = new URL(upstream.url);
+    const url = new URL(link.endpoint);
     const isSecure = url.protocol === "https:" || url.protocol === "unixs:";
     const place: RequestOptions = url.protocol.startsWith("unix")
       ? { socketPath: `${url.host}${url.pathname}` }
       : parseUrlAddress(url);
     const { agent, host } = this.#options.transportFor(url);
+    // What has silenced or closed a member's HTTP/2 connection has probably done the same to the idle ones here.
+    if (this.#lastLinks.getOrInsert(upstream, link) !== link) {
+      this.#lastLinks.set(upstream, link);
+      for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
+    }
     const outgoing = openRequest({
       ...place,
       method,
@@ -113,55 +228,12 @@ export class HttpForwarder {
       },
       protocol: isSecure ? "https:" : "http:",
     });
-    // A hung member does not close its connections, so the request is aborted when the member is marked as failed.
-    const lose = (reason: string): void => void outgoing.destroy(new Error(reason));
-    upstream.onFailure.add(lose);
-    outgoing.once("close", () => upstream.onFailure.delete(lose));
     if (readTimeoutMs > 0) {
       outgoing.setTimeout(readTimeoutMs, () => {
         outgoing.destroy(new Error(`no response within ${readTimeoutMs} ms`));
       });
     }
     return outgoing;
-  }
-
-  /** @throws {NoMemberError} */
-  async #reach(session: ClientSession): Promise<Upstream> {
-    const { pool, clock } = this.#options;
-    const endMs = clock.monotonicMs() + callLimits.memberWaitMs;
-    for (;;) {
-      const upstream = pool.upstreamFor(session);
-      if (upstream !== undefined) return upstream;
-      const leftMs = endMs - clock.monotonicMs();
-      if (leftMs <= 0) throw new NoMemberError("no member can be reached");
-      await new Promise<void>((resolve) => {
-        const timer = clock.after(leftMs, () => {
-          stopWaiting();
-          resolve();
-        });
-        const stopWaiting = pool.wait(() => {
-          timer.cancel();
-          resolve();
-        });
-      });
-    }
-  }
-
-  #exchange(
-    outgoing: ClientRequest,
-    { body, memory, onGone }: ForwardedRequest,
-    kept: Buffer | undefined,
-  ): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      outgoing.once("response", resolve);
-      outgoing.on("error", reject);
-      onGone(() => outgoing.destroy());
-      if (kept !== undefined) outgoing.end(kept);
-      else {
-        body.on("data", () => memory.awaitClient(true)).pipe(outgoing);
-        body.on("pause", () => memory.awaitClient(false)).on("end", () => memory.awaitClient(false));
-      }
-    });
   }
 }
 
@@ -190,11 +262,4 @@ async function readWhole(body: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of body) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks);
-}
-
-const dialFailures = new Set(["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "ENOENT", "ENOTFOUND"]);
-
-/** Whether the connection attempt failed, which means that nothing was sent. */
-function isDialFailure(error: unknown): boolean {
-  return error instanceof Error && "code" in error && dialFailures.has(String(error.code));
 }

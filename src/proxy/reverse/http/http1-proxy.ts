@@ -12,8 +12,8 @@ import {
   writeLine,
 } from "../../../wire/http/index.ts";
 import { type OnInternalError, reserveOnSocket } from "../../../wire/http2/index.ts";
+import type { ClientSession } from "../../core/index.ts";
 import { httpLimits } from "../limits.ts";
-import type { ClientSession } from "../members/member-pool.ts";
 import { pairHeaders } from "./forwarded-headers.ts";
 import type { PlainProxy } from "./plain-proxy.ts";
 import { isJsonStream } from "./request-kinds.ts";
@@ -52,12 +52,10 @@ export class Http1Proxy extends Server {
       }),
     );
     this.on("upgrade", (incoming, socket, head) => {
-      try {
-        this.#tunnel(incoming, socket, head);
-      } catch (error) {
+      this.#tunnel(incoming, socket, head).catch((error: unknown) => {
         onInternalError(error);
         socket.destroy();
-      }
+      });
     });
     // Node checks timeouts only once a server listens, which this one never does.
     this.emit("listening");
@@ -115,34 +113,22 @@ export class Http1Proxy extends Server {
   }
 
   /** Tunnels a websocket. */
-  #tunnel(incoming: IncomingMessage, client: Duplex, head: Buffer): void {
+  async #tunnel(incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void> {
     client.on("error", () => client.destroy());
     this.#tunnels.add(client);
     client.once("close", () => this.#tunnels.delete(client));
     const memory = reserveUntilClosed(client, client);
-    const upgrade = this.#proxy.upgrade(this.#request(incoming, memory));
-    if ("status" in upgrade) {
-      endWith(client, upgrade.status);
-      return;
-    }
-    client.once("close", () => upgrade.destroy());
-    upgrade.on("error", () => endWith(client, 502));
-    upgrade.once("response", (response) => {
-      response.on("error", () => client.destroy());
-      client.write(headText(response));
-      pipeToClient(response, client.resume(), memory);
-    });
-    upgrade.once("upgrade", (response, member, rest) => {
-      member.on("error", () => client.destroy());
-      member.once("close", () => client.destroy());
-      client.once("close", () => member.destroy());
-      client.write(headText(response));
-      if (rest.length > 0) client.write(rest);
-      if (head.length > 0) member.write(head);
-      pipeToClient(member, client, memory);
-      chargedPipe(client, member, memory);
-    });
-    upgrade.end();
+    const onGone = (listener: () => void): void => void client.once("close", listener);
+    const upgrade = await this.#proxy.upgrade({ ...this.#request(incoming, memory), onGone });
+    if ("status" in upgrade) return endWith(client, upgrade.status);
+    const { response, tunnel: member } = upgrade;
+    client.write(headText(response));
+    (member ?? response).on("error", () => client.destroy());
+    if (member === undefined) return pipeToClient(response, client.resume(), memory);
+    member.once("close", () => client.destroy());
+    if (head.length > 0) member.write(head);
+    pipeToClient(member, client, memory);
+    chargedPipe(client, member, memory);
   }
 }
 

@@ -10,7 +10,7 @@ import {
   notFound,
   textResponse,
 } from "../../../wire/http/index.ts";
-import type { MemberPool } from "../members/member-pool.ts";
+import type { MemberPool } from "../../core/index.ts";
 
 export interface OwnSource {
   readonly pool: MemberPool;
@@ -46,7 +46,14 @@ const endpoints = {
   }),
   "/health": (source: OwnSource, { query }: OwnRequest): HttpResponse => {
     const reason = findHealthProblem(source.pool, query.get("serializable") === "true");
-    const body = JSON.stringify({ health: reason === "" ? "true" : "false", reason });
+    // An alarm does not fail the check: reads still work, and no other proxy would do better.
+    const { fit, upstreams } = source.pool;
+    const alarms = [...new Set((fit.length > 0 ? fit : upstreams).flatMap(({ state }) => state?.alarms ?? []))];
+    const body = JSON.stringify({
+      health: reason === "" ? "true" : "false",
+      reason,
+      ...(alarms.length > 0 && { alarms }),
+    });
     if (reason !== "") return textResponse(503, `${body}\n`);
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },
@@ -59,7 +66,7 @@ const endpoints = {
   },
   /** As in etcd's v2 proxy. */
   "/v2/config/local/proxy": ({ pool }: OwnSource): HttpResponse => {
-    const used = pool.upstreams.filter(({ health }) => health !== "unfit");
+    const used = pool.upstreams.filter(({ health }) => health !== "unfit" && health !== "learner");
     const body = `${JSON.stringify({ endpoints: used.map(({ url }) => url) })}\n`;
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },

@@ -1,5 +1,7 @@
-import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
+import { text as readText } from "node:stream/consumers";
+import { realMembersField } from "../../../client/light/index.ts";
 import { EtcdError, etcdErrors, type Reservation, type Turns } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
@@ -11,15 +13,16 @@ import {
   type RequestTarget,
   textResponse,
 } from "../../../wire/http/index.ts";
+import type { ClientSession } from "../../core/index.ts";
+import { loopText } from "../../core/index.ts";
 import type { HeaderForwarder } from "../calls/headers.ts";
 import { viaField } from "../calls/headers.ts";
 import { httpLimits } from "../limits.ts";
-import type { ClientSession } from "../members/member-pool.ts";
-import { loopText } from "../upstream/probe.ts";
 import { pairHeaders, passedFields, requestFields } from "./forwarded-headers.ts";
-import { type HttpForwarder, NoMemberError } from "./http-forwarder.ts";
+import { type HttpForwarder, type MemberResponse, NoMemberError } from "./http-forwarder.ts";
+import { isMemberList, replaceClientUrls } from "./member-lists.ts";
 import { isOwnPath, type OwnSource, ownResponse } from "./own-endpoints.ts";
-import { isReadRequest } from "./request-kinds.ts";
+import { classifyRequest } from "./request-kinds.ts";
 
 /** A plain HTTP request, received over any HTTP version. */
 interface PlainRequest {
@@ -49,6 +52,8 @@ interface PlainProxyOptions extends OwnSource {
   readonly turns: Turns;
   readonly isReadonly: boolean;
   readonly access: ProxyAccess;
+  /** See `ProxyOptions`. */
+  readonly advertisedUrls: readonly string[];
   onResponse(method: string, status: number): void;
 }
 
@@ -79,23 +84,16 @@ export class PlainProxy {
   }
 
   /** Opens a websocket at a member, or returns the proxy's own response. */
-  upgrade(request: Omit<PlainRequest, "onGone">): ClientRequest | HttpResponse {
-    const { pool, forwarder } = this.#options;
+  async upgrade(request: PlainRequest): Promise<MemberResponse | HttpResponse> {
     const rejection = this.#rejection(request, { isWebsocket: true });
     if (rejection !== undefined) return rejection;
-    const upstream = pool.upstreamFor(request.session);
-    if (upstream === undefined) return { status: 503, headers: {}, body: "" };
     if (!request.memory.tryGrow(httpLimits.stateBytes)) return tooManyRequests;
-    // No body is forwarded. A member that expected one would take it from the next client's request on the same
-    // connection.
     const { "content-length": _, ...passed } = this.#headers(request);
     const headers = { ...passed, connection: "Upgrade", upgrade: "websocket" };
-    const outgoing = forwarder.open(upstream, { method: "GET", target: request.target.originForm, headers });
-    return outgoing.once("upgrade", (_response, socket) => {
-      const lose = (): void => void socket.destroy();
-      upstream.onFailure.add(lose);
-      socket.once("close", () => upstream.onFailure.delete(lose));
-    });
+    const kind = classifyRequest("GET", request.target, true);
+    return this.#options.forwarder
+      .upgrade({ ...request, target: request.target.originForm, headers, kind })
+      .catch(toErrorResponse);
   }
 
   async #route(request: PlainRequest): Promise<PlainResponse> {
@@ -118,7 +116,7 @@ export class PlainProxy {
         ...request,
         headers: this.#headers(request),
         target: originForm,
-        isRead: isReadRequest({ method, path, isWebsocket: false }),
+        kind: classifyRequest(method, request.target, false),
       });
       const fields = passedFields(pairHeaders(response.rawHeaders));
       const cors = this.#cors(request);
@@ -128,13 +126,20 @@ export class PlainProxy {
         }
         for (const [name, value] of Object.entries(cors)) fields.set(name.toLowerCase(), [value]);
       }
-      return { kind: "forwarded", response, fields };
+      if (!this.#advertises(request) || response.statusCode !== 200 || fields.has("content-encoding"))
+        return { kind: "forwarded", response, fields };
+      fields.delete("content-length");
+      const headers = Object.fromEntries([...fields].map(([name, values]) => [name, values.join(", ")]));
+      const body = replaceClientUrls(await readText(response), this.#options.advertisedUrls);
+      return { kind: "own", reply: { status: 200, headers, body } };
     } catch (error) {
-      if (error instanceof EtcdError) return own(tooManyRequests);
-      const status = error instanceof NoMemberError ? 503 : 502;
-      const text = error instanceof Error ? error.message : String(error);
-      return own(textResponse(status, `etcdproxy: ${text}\n`));
+      return own(toErrorResponse(error));
     }
+  }
+
+  #advertises({ method, target, fields }: PlainRequest): boolean {
+    if (this.#options.advertisedUrls.length === 0 || !isMemberList(target.path)) return false;
+    return (method === "GET" || method === "POST") && !fields.some(([name]) => name.toLowerCase() === realMembersField);
   }
 
   /** @throws {EtcdError} see `Reservation.grow` */
@@ -154,10 +159,7 @@ export class PlainProxy {
     return corsHeaders({ corsOrigins }, origin);
   }
 
-  #rejection(
-    request: Omit<PlainRequest, "onGone">,
-    { isWebsocket }: { readonly isWebsocket: boolean },
-  ): HttpResponse | undefined {
+  #rejection(request: PlainRequest, { isWebsocket }: { readonly isWebsocket: boolean }): HttpResponse | undefined {
     const { headers, isReadonly, access } = this.#options;
     const { method, target, fields } = request;
     const rejection = hostRejection(access, request);
@@ -166,14 +168,20 @@ export class PlainProxy {
     const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
     if (headers.isLoop(via)) return textResponse(508, `${loopText}\n`);
     // etcd's v2 proxy also rejects a write with status 501 and no body.
-    if (isReadonly && !isReadRequest({ method, path: target.path, isWebsocket })) {
+    if (isReadonly && !["read", "watch"].includes(classifyRequest(method, target, isWebsocket).kind)) {
       return { status: 501, headers: {}, body: "" };
     }
     return undefined;
   }
 
-  #headers({ fields, host, address }: Omit<PlainRequest, "onGone">): OutgoingHttpHeaders {
+  #headers({ fields, host, address }: PlainRequest): OutgoingHttpHeaders {
     const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
     return requestFields(fields, { via: this.#options.headers.via(via), address, host });
   }
+}
+
+function toErrorResponse(error: unknown): HttpResponse {
+  if (error instanceof EtcdError) return tooManyRequests;
+  const text = error instanceof Error ? error.message : String(error);
+  return textResponse(error instanceof NoMemberError ? 503 : 502, `etcdproxy: ${text}\n`);
 }

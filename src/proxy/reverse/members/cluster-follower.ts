@@ -1,12 +1,9 @@
 import type { Logger, Timer } from "../../../platform/base/index.ts";
-import type { ClusterReport } from "../../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
-import { upstreamLimits } from "../limits.ts";
-import { callMember } from "../upstream/own-call.ts";
-import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
+import { MemberPool, type ProbeResult, probeCall, type UpstreamDeps, upstreamLimits } from "../../core/index.ts";
+import { followLimits } from "../limits.ts";
 import { type BindingDeps, ClusterBinding } from "./cluster-binding.ts";
 import type { KnownCluster, ListedCluster } from "./known-cluster.ts";
-import type { MemberPool } from "./member-pool.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { MemberListRequest } = etcdserverpb;
@@ -25,8 +22,7 @@ interface FollowerDeps extends BindingDeps, UpstreamDeps {
   readonly refreshIntervalMs: number;
 }
 
-/** Pause after a failed search, and the shortest one between two (etcd's v2 proxy: 1 s). */
-const searchMs = 1_000;
+const { searchMs, searchMsMax } = followLimits;
 
 const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -42,11 +38,14 @@ export class ClusterFollower {
   /** Client URLs of another cluster that responds at a known peer URL. */
   #candidates: readonly string[] = [];
   #seeds: Seeds = { peerUrls: [], clientUrls: [] };
+  /** Seeds that are other names of members. They need no visit until the members change. */
+  readonly #aliases = new Set<string>();
   #timer: Timer | undefined;
   #dueMs = 0;
   #isSearching = false;
   #isStopped = false;
   #failure = "";
+  #failedSearches = 0;
 
   constructor(deps: FollowerDeps, pool: MemberPool, known: KnownCluster | undefined) {
     this.#deps = deps;
@@ -72,19 +71,18 @@ export class ClusterFollower {
     this.#timer?.cancel();
   }
 
-  /** See `ClusterBinding.accepts`. */
-  accepts(clusterId: bigint): boolean {
-    return this.#binding.accepts(clusterId);
-  }
-
-  /** Whether a member may be used without revealing its cluster ID. It may not if another cluster listed its URL. */
-  mayWithhold(urls: readonly string[]): boolean {
-    return !urls.some((url) => this.#candidates.includes(url));
-  }
-
   /** @returns why the member must not be used; undefined if it may */
-  reported(report: ClusterReport, urls: readonly string[]): string | undefined {
+  findObjection(result: ProbeResult, urls: readonly string[]): string | undefined {
+    if (result.kind !== "report") {
+      // A member may withhold its cluster ID, unless another cluster has listed its URL.
+      const isOwn =
+        result.kind === "status"
+          ? this.#binding.accepts(result.state.clusterId)
+          : !urls.some((url) => this.#candidates.includes(url));
+      return isOwn ? undefined : "it belongs to another cluster";
+    }
     if (this.#isStopped) return undefined;
+    const report = result.state;
     const verdict = this.#binding.judge(report, urls);
     if (verdict.kind === "rejected") return verdict.reason;
     if (verdict.kind === "replaced") this.#pool.startHistory({ revision: report.revision });
@@ -111,22 +109,21 @@ export class ClusterFollower {
     this.#isSearching = false;
     if (this.#isStopped) return;
     const isFound = isListed && this.#pool.fit.length > 0;
+    if (isReported) this.#useListed();
     if (isFound) this.#visitOtherSeeds();
-    this.#later(isFound ? Math.max(this.#deps.refreshIntervalMs, searchMs) : searchMs);
+    this.#failedSearches = isFound ? 0 : this.#failedSearches + 1;
+    const backoffMs =
+      Math.min(searchMs * 2 ** (this.#failedSearches - 1), searchMsMax) * (1 - this.#deps.fraction() / 2);
+    this.#later(Math.max(isFound ? this.#deps.refreshIntervalMs : backoffMs, searchMs));
   }
 
   /** Fetches the member list from a member that has a leader. */
   async #fetchMembers(): Promise<boolean> {
     for (const upstream of this.#pool.fit) {
-      const connection = upstream.connection();
-      if (connection === undefined) continue;
-      const callOptions = { ...this.#deps, authority: new URL(upstream.url).host };
+      const [link] = upstream.dialer.links;
+      if (link === undefined) continue;
       try {
-        const { header, members } = await callMember(connection, {
-          ...callOptions,
-          method: MemberList,
-          request: MemberListRequest.create(),
-        });
+        const { header, members } = await probeCall(link, MemberList, MemberListRequest.create());
         if (this.#adopt({ clusterId: header?.clusterId ?? 0n, members })) return true;
       } catch (error) {
         this.#logFailure(upstream.url, error);
@@ -149,7 +146,7 @@ export class ClusterFollower {
     for (const response of responses) {
       if (response.status === "rejected") this.#logFailure("the peer URLs", response.reason);
       else if (this.#adopt(response.value)) return true;
-      else if (!this.accepts(response.value.clusterId)) this.#useCandidates(response.value);
+      else if (!this.#binding.accepts(response.value.clusterId)) this.#useCandidates(response.value);
     }
     return false;
   }
@@ -161,9 +158,15 @@ export class ClusterFollower {
   }
 
   #useMembers({ members }: ListedCluster): void {
+    const before = this.#members.join();
     this.#members = members
       .filter(({ clientUrls, isLearner }) => clientUrls.length > 0 && !isLearner)
       .map(({ clientUrls }) => clientUrls);
+    if (this.#members.join() !== before) this.#aliases.clear();
+    this.#useListed();
+  }
+
+  #useListed(): void {
     const listed = new Set(this.#members.map((urls) => urls.join()));
     // Members may advertise addresses that the proxy cannot reach, so other URLs stay until a listed one works.
     if (this.#pool.fit.some(({ urls }) => listed.has(urls.join()))) {
@@ -189,20 +192,20 @@ export class ClusterFollower {
   /** Looks for copies of the cluster at the addresses in the settings that are not those of members. */
   #visitOtherSeeds(): void {
     const used = new Set(this.#pool.upstreams.flatMap(({ urls }) => urls));
-    for (const url of this.#seeds.clientUrls.filter((seed) => !used.has(seed))) {
-      const visit: Upstream = new Upstream(
-        [url],
-        { ...this.#deps, logger: silent },
-        {
-          changed: () => visit.destroy(),
-          expectedIndex: () => 0,
-          reached() {},
-          isOfCluster: () => true,
-          mayWithhold: () => true,
-          reported: (report) => void this.#binding.noteNeighbor(report, [url]),
+    const others = this.#seeds.clientUrls.filter((seed) => !used.has(seed) && !this.#aliases.has(seed));
+    for (const url of others) {
+      const visit: MemberPool = new MemberPool({
+        ...this.#deps,
+        logger: silent,
+        changed: () => visit.stop(),
+        findObjection: ({ kind, state }) => {
+          if (state?.clusterId === this.#binding.known.clusterId) this.#aliases.add(url);
+          else if (kind === "report") this.#binding.noteNeighbor(state, [url]);
+          return undefined;
         },
-      );
-      this.#deps.clock.after(upstreamLimits.responseMs, () => visit.destroy());
+      });
+      visit.use([[url]]);
+      this.#deps.clock.after(upstreamLimits.responseMs, () => visit.stop());
     }
   }
 

@@ -1,0 +1,316 @@
+import { checkHeaders, parseStatus } from "../../../client/light/index.ts";
+import type { ConnectionUse } from "../../../client/policy/index.ts";
+import {
+  etcdError,
+  etcdErrors,
+  Holding,
+  type MonotonicMs,
+  Queue,
+  type Reservation,
+} from "../../../platform/base/index.ts";
+import { LargeMessage, type MessageCodec, StatusCode } from "../../../wire/grpc/index.ts";
+import { intermediaryField } from "../../../wire/http/index.ts";
+import {
+  ErrorCode,
+  type HeaderPair,
+  type Http2Stream,
+  type ResponseHead,
+  type ResponseReceiver,
+  WindowTuner,
+} from "../../../wire/http2/index.ts";
+import { streamLimits } from "../limits.ts";
+import type { MemberLink } from "../members/member-link.ts";
+
+/** Each gRPC message starts with one byte for the compression flag and four for the length. */
+export const prefixBytes = 5;
+/** This much of a large message contains its response header and its small fields. */
+const headBytes = 256;
+
+export const lostText = "etcdproxy: the connection to the member was lost";
+
+/** A codec that passes encoded messages through unchanged. */
+export const encoded: MessageCodec<Buffer> = {
+  size: (message) => message.length,
+  writeBefore(message, into, end) {
+    message.copy(into, end - message.length);
+    return end - message.length;
+  },
+  decode: (bytes, start, end) => bytes.subarray(start, end),
+};
+
+export interface StreamFailure {
+  /**
+   * - `status`: the member returned this error.
+   * - `unsent`: the member cannot have processed the request.
+   * - `lost`, `stalled`: the outcome is unknown.
+   * - `no memory`: the proxy has no room for a response.
+   */
+  readonly kind: "status" | "unsent" | "lost" | "stalled" | "no memory";
+  readonly code: StatusCode;
+  readonly message: string;
+}
+
+interface StreamOptions {
+  readonly path: string;
+  readonly metadata: readonly HeaderPair[];
+  readonly memory: Reservation;
+  readonly use: Omit<ConnectionUse, "cancel">;
+  /** Longer messages go to `onLarge`, unless they are small. */
+  readonly wholeBytesMax: number;
+  readonly receiveBytesMax?: number | undefined;
+  onMessage(message: Buffer): void;
+  /** Gets the start of a large message. The rest is discarded unless this calls `passLarge`. */
+  onLarge(head: Buffer): void;
+  /** Called once, unless the stream is cancelled. */
+  onEnd(failure: StreamFailure | undefined): void;
+  onDrain?(): void;
+}
+
+type Reading =
+  | { readonly kind: "prefix" | "memory" }
+  | { readonly kind: "small" | "head"; readonly length: number }
+  | { readonly kind: "whole"; readonly message: Buffer; filled: number }
+  | { readonly kind: "passing" | "discarding"; leftBytes: number; wake?: () => void };
+
+/** A buffered response is in memory up to three times: as received, decoded, and encoded again. */
+const responseCopies = 3;
+
+/**
+ * One gRPC call to one member. Bytes return to the flow-control window only when they are consumed, so a slow client
+ * applies backpressure to the member.
+ */
+export class MemberStream implements ResponseReceiver {
+  readonly link: MemberLink;
+  readonly #options: StreamOptions;
+  readonly #stream: Http2Stream;
+  readonly #release: () => void;
+  readonly #startMs: MonotonicMs;
+  readonly #holding: Holding;
+  #window: WindowTuner | undefined;
+  #chunks = new Queue<Buffer>();
+  /** The position in the first chunk, and the bytes from there on. */
+  #offset = 0;
+  #queuedBytes = 0;
+  #reservedBytes = 0;
+  #reading: Reading = { kind: "prefix" };
+  /** The member's status, which takes effect after the queued messages. */
+  #trailers: { readonly failure: StreamFailure | undefined } | undefined;
+  #isPaused = false;
+  #isReading = false;
+  #isOver = false;
+
+  constructor(link: MemberLink, options: StreamOptions) {
+    const { connection, deps } = link;
+    this.link = link;
+    this.#options = options;
+    this.#startMs = deps.clock.monotonicMs();
+    this.#holding = new Holding(options.memory);
+    const headers = link.pseudoHeaders("POST", options.path);
+    headers.push(["content-type", "application/grpc"], ["te", "trailers"], ...options.metadata);
+    if (deps.hidesCertificate && connection.peer.isEncrypted) headers.push([intermediaryField, "application/grpc"]);
+    this.#stream = connection.request(headers, this, false);
+    this.#release = link.use({ ...options.use, cancel: () => this.#lose("stalled") });
+  }
+
+  get isDrained(): boolean {
+    return !this.#stream.isDrainWanted;
+  }
+
+  send(message: Buffer): void {
+    const prefix = Buffer.allocUnsafe(prefixBytes);
+    prefix[0] = 0;
+    prefix.writeUInt32BE(message.length, 1);
+    this.#stream.sendPieces(message.length === 0 ? [prefix] : [prefix, message]);
+  }
+
+  finish(): void {
+    this.#stream.finish();
+  }
+
+  setPaused(isPaused: boolean): void {
+    if (this.#isPaused === isPaused) return;
+    this.#isPaused = isPaused;
+    this.#read();
+  }
+
+  /** Returns the current large message with `head` in place of its start. No other is read until it is consumed. */
+  passLarge(head: Buffer, onClosed?: () => void): LargeMessage {
+    const { leftBytes } = this.#reading as Reading & { kind: "discarding" };
+    const reading: Reading = { kind: "passing", leftBytes };
+    this.#reading = reading;
+    let restOfHead = head;
+    return new LargeMessage({
+      length: head.length + leftBytes,
+      onReady(wake) {
+        reading.wake = wake;
+      },
+      pull: (maxBytes) => {
+        const piece =
+          restOfHead.length > 0 ? restOfHead.subarray(0, maxBytes) : this.#take(Math.min(maxBytes, reading.leftBytes));
+        // The client has a part of the message, so it can only get a reset.
+        if (piece === undefined && (this.#isOver || this.#trailers !== undefined)) throw etcdError("Canceled");
+        if (restOfHead.length > 0) restOfHead = restOfHead.subarray(maxBytes);
+        else reading.leftBytes -= piece?.length ?? 0;
+        this.#holding.set(this.#queuedBytes);
+        return piece;
+      },
+      // The client's connection is still in the middle of its write.
+      close: () =>
+        queueMicrotask(() => {
+          this.#reading = { kind: "discarding", leftBytes: reading.leftBytes };
+          onClosed?.();
+          this.#read();
+        }),
+    });
+  }
+
+  cancel(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#release();
+    this.#stream.reset(ErrorCode.cancel);
+    this.#chunks = new Queue();
+    this.#queuedBytes = 0;
+    this.#holding.set(0);
+    this.#unreserve();
+    if (this.#reading.kind === "passing") this.#reading.wake?.();
+  }
+
+  onHead(head: ResponseHead, isLast: boolean): void {
+    const error = (head.status > 0 ? checkHeaders(head) : undefined) ?? (isLast ? parseStatus(head) : undefined);
+    if (error === undefined && !isLast) return;
+    if (error?.isFromLearner === true) this.link.upstream.markLearner();
+    this.#release();
+    this.#trailers = { failure: error && { kind: "status", code: error.code as StatusCode, message: error.message } };
+    this.#read();
+  }
+
+  onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    const { memory } = this.#options;
+    this.#window ??= new WindowTuner(this.#stream, {
+      memory,
+      roundTripMs: this.link.deps.clock.monotonicMs() - this.#startMs,
+    });
+    if (end > start) this.#chunks.push(bytes.subarray(start, end));
+    this.#queuedBytes += end - start;
+    this.#read();
+    if (isLast) this.#lose("lost");
+  }
+
+  onReset(code: ErrorCode): void {
+    this.#lose(code === ErrorCode.refusedStream ? "unsent" : "lost");
+  }
+
+  onTrailers(): void {}
+
+  onDrain(): void {
+    this.#options.onDrain?.();
+  }
+
+  #read(): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    try {
+      while (!this.#isOver && this.#step());
+    } catch (error) {
+      this.link.deps.onInternalError?.(error);
+      this.#end({ kind: "status", code: StatusCode.internal, message: "etcdproxy: cannot read the member's response" });
+    }
+    this.#isReading = false;
+    this.#holding.set(this.#queuedBytes);
+  }
+
+  /** @returns false if it has to wait */
+  #step(): boolean {
+    const reading = this.#reading;
+    if (reading.kind === "passing") reading.wake?.();
+    if (reading.kind === "passing" || reading.kind === "memory" || this.#isPaused) return false;
+    if (this.#advance(reading)) return true;
+    if (this.#trailers === undefined) return false;
+    if (reading.kind === "prefix" && this.#queuedBytes === 0) this.#end(this.#trailers.failure);
+    else this.#lose("lost");
+    return false;
+  }
+
+  /** @returns false if it needs more bytes */
+  #advance(reading: Reading): boolean {
+    if (reading.kind === "prefix" && this.#queuedBytes >= prefixBytes) {
+      this.#begin(this.#takeExactly(prefixBytes).readUInt32BE(1));
+    } else if (reading.kind === "small" && this.#queuedBytes >= reading.length) {
+      this.#deliver(this.#takeExactly(reading.length));
+    } else if (reading.kind === "head" && this.#queuedBytes >= headBytes) {
+      this.#reading = { kind: "discarding", leftBytes: reading.length - headBytes };
+      this.#options.onLarge(this.#takeExactly(headBytes));
+    } else if (reading.kind === "whole" && this.#queuedBytes > 0) {
+      reading.filled += this.#take(reading.message.length - reading.filled)!.copy(reading.message, reading.filled);
+      if (reading.filled === reading.message.length) this.#deliver(reading.message);
+    } else if (reading.kind === "discarding" && reading.leftBytes === 0) this.#reading = { kind: "prefix" };
+    else if (reading.kind === "discarding" && this.#queuedBytes > 0)
+      reading.leftBytes -= this.#take(reading.leftBytes)!.length;
+    else return false;
+    return true;
+  }
+
+  #begin(length: number): void {
+    const { wholeBytesMax, receiveBytesMax = Number.POSITIVE_INFINITY } = this.#options;
+    if (length > receiveBytesMax) {
+      const message = `grpc: received message larger than max (${length} vs. ${receiveBytesMax})`;
+      this.#end({ kind: "status", code: StatusCode.resourceExhausted, message });
+    } else if (length <= streamLimits.smallResponseBytes) this.#reading = { kind: "small", length };
+    else if (length > wholeBytesMax) this.#reading = { kind: "head", length };
+    else this.#reserve(length).catch(() => this.#end({ ...etcdErrors.RequestTooManyRequests, kind: "no memory" }));
+  }
+
+  async #reserve(length: number): Promise<void> {
+    const { memory } = this.#options;
+    this.#reading = { kind: "memory" };
+    if (!memory.tryGrow(responseCopies * length)) await memory.grow(responseCopies * length);
+    this.#reservedBytes = responseCopies * length;
+    if (this.#isOver) return this.#unreserve();
+    this.#reading = { kind: "whole", message: Buffer.allocUnsafe(length), filled: 0 };
+    this.#read();
+  }
+
+  #unreserve(): void {
+    if (this.#reservedBytes > 0) this.#options.memory.shrink(this.#reservedBytes);
+    this.#reservedBytes = 0;
+  }
+
+  #deliver(message: Buffer): void {
+    this.#reading = { kind: "prefix" };
+    this.#unreserve();
+    this.#options.onMessage(message);
+  }
+
+  #takeExactly(length: number): Buffer {
+    const first = this.#take(length) ?? Buffer.alloc(0);
+    if (first.length === length) return first;
+    const whole = Buffer.allocUnsafe(length);
+    for (let filled = first.copy(whole); filled < length; ) filled += this.#take(length - filled)!.copy(whole, filled);
+    return whole;
+  }
+
+  #take(maxBytes: number): Buffer | undefined {
+    const chunk = this.#chunks.first;
+    if (chunk === undefined) return undefined;
+    const piece = chunk.subarray(this.#offset, this.#offset + maxBytes);
+    this.#offset += piece.length;
+    if (this.#offset === chunk.length) {
+      this.#chunks.shift();
+      this.#offset = 0;
+    }
+    this.#queuedBytes -= piece.length;
+    this.#window!.consume(piece.length);
+    return piece;
+  }
+
+  #lose(kind: StreamFailure["kind"]): void {
+    this.#end({ kind, code: StatusCode.unavailable, message: lostText });
+  }
+
+  #end(failure: StreamFailure | undefined): void {
+    if (this.#isOver) return;
+    this.cancel();
+    this.#options.onEnd(failure);
+  }
+}

@@ -1,0 +1,171 @@
+import type { Duplex } from "node:stream";
+import type { TLSSocket } from "node:tls";
+import {
+  type CallLimit,
+  ConnectionMonitor,
+  type ConnectionUse,
+  type MemberConnection,
+  policyLimits,
+} from "../../../client/policy/index.ts";
+import type { Reservation } from "../../../platform/base/index.ts";
+import { type HeaderPair, Http2ClientConnection } from "../../../wire/http2/index.ts";
+import { streamLimits, upstreamLimits } from "../limits.ts";
+import { LivenessCheck } from "./liveness-check.ts";
+import { probeProgress } from "./probe.ts";
+import type { Member, UpstreamDeps } from "./member.ts";
+
+/**
+ * Each lane has its own connections. A member serves its connections in turn, and under memory pressure it sheds load
+ * from the largest first. So heavy clients are kept apart from light ones, and lease renewals from other calls.
+ */
+export type Lane = "common" | "renewals" | "bulk" | "bulkRenewals";
+
+export function chooseLane({ account }: Reservation, isRenewal = false): Lane {
+  const isHeavy = account.bytes - account.idleBytes > streamLimits.lightClientBytesMax;
+  if (isRenewal) return isHeavy ? "bulkRenewals" : "renewals";
+  return isHeavy ? "bulk" : "common";
+}
+
+interface LinkOptions {
+  readonly upstream: Member;
+  readonly deps: UpstreamDeps;
+  readonly url: string;
+  readonly lane: Lane;
+  /** The member's SETTINGS have arrived. The kernel accepts connections even for a process that hangs. */
+  onReady(): void;
+  onLeaving(reason: string): void;
+  onClosed(): void;
+  onDead(reason: string): void;
+  /** See `ConnectionMonitor`. */
+  findHealthy(limit: CallLimit): Promise<MemberLink>;
+}
+
+/** One HTTP/2 connection to a member, which `client/policy` monitors like that of any client. */
+export class MemberLink implements MemberConnection {
+  readonly upstream: Member;
+  readonly deps: UpstreamDeps;
+  readonly endpoint: string;
+  readonly authority: string;
+  readonly lane: Lane;
+  readonly connection: Http2ClientConnection;
+  readonly liveness: LivenessCheck;
+  readonly monitor: ConnectionMonitor<MemberLink>;
+  /** Whether the proxy's own certificate has a CN. */
+  readonly hasCommonName: boolean;
+  readonly path: { silenceMs: number } = { silenceMs: policyLimits.silenceMs };
+  receivedBytes = 0;
+  /** The value of `receivedBytes` when a probe last found the connection silent. */
+  #silentAtBytes = -1;
+  #pingedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(socket: Duplex, options: LinkOptions) {
+    const { deps, url, onReady, onLeaving } = options;
+    const { clock, onInternalError, http2Limits: limits } = deps;
+    this.upstream = options.upstream;
+    this.deps = deps;
+    this.endpoint = url;
+    this.authority = url.startsWith("unix") ? "localhost" : url.trim().replace(/^\w+:\/\/|\/.*/g, "");
+    this.lane = options.lane;
+    this.hasCommonName = /^CN=/m.test((socket as Partial<TLSSocket>).getX509Certificate?.()?.subject ?? "");
+    socket.on("data", (chunk: Buffer) => {
+      this.receivedBytes += chunk.length;
+    });
+    const onClosed = (): void => {
+      this.liveness.stop();
+      this.monitor.close();
+      options.onClosed();
+    };
+    this.connection = new Http2ClientConnection(socket, {
+      clock,
+      limits,
+      onInternalError,
+      onReady,
+      onLeaving,
+      onClosed,
+    });
+    this.liveness = new LivenessCheck(this.connection, deps, options.onDead);
+    this.monitor = new ConnectionMonitor<MemberLink>(this, {
+      deps: {
+        monotonicMs: () => clock.monotonicMs(),
+        after: (ms, run) => clock.after(ms, run),
+        fraction: deps.fraction,
+      },
+      path: this.path,
+      probe: () => this.#probe(),
+      probesStreams: true,
+      findHealthy: (limit) => {
+        this.#noteFailedProbe();
+        return options.findHealthy(limit);
+      },
+      onClosed() {},
+    });
+  }
+
+  get isOpen(): boolean {
+    return this.connection.isOpen;
+  }
+
+  /** Nothing at all arrives. Only then can another connection to the same member help. */
+  get isSilent(): boolean {
+    return this.#silentAtBytes === this.receivedBytes;
+  }
+
+  /** Registers a call or a stream for failover. @returns a function to call when it has ended */
+  use(use: ConnectionUse): () => void {
+    const release = this.monitor.add(use);
+    if (use.kind !== "stream" || use.onStall !== "move") return release;
+    this.upstream.movables.add(use);
+    return () => {
+      this.upstream.movables.delete(use);
+      release();
+    };
+  }
+
+  /** Like `use`, for a request on a connection of its own. It is also cancelled if the member is given up. */
+  useBeside(use: ConnectionUse): () => void {
+    const release = this.use(use);
+    this.upstream.separate.add(use);
+    return () => {
+      this.upstream.separate.delete(use);
+      release();
+    };
+  }
+
+  async makesProgress(): Promise<boolean> {
+    const isHealthy = await this.monitor.makesProgress();
+    if (!isHealthy) this.#noteFailedProbe();
+    return isHealthy;
+  }
+
+  pseudoHeaders(method: string, path: string): HeaderPair[] {
+    return [
+      [":method", method],
+      [":scheme", this.connection.peer.isEncrypted ? "https" : "http"],
+      [":path", path],
+      [":authority", this.authority],
+    ];
+  }
+
+  close(): void {
+    this.connection.destroy("the connection was closed");
+  }
+
+  #noteFailedProbe(): void {
+    if (this.liveness.isWaiting && !this.monitor.isUsable) this.#silentAtBytes = this.receivedBytes;
+  }
+
+  /** The ping tells a dead connection from a member that waits for a quorum. */
+  async #probe(): Promise<void> {
+    // A fleet must not add to the load of members that have already reported their failure.
+    const { reportsFailure } = this.upstream;
+    const sendsRequest = this.connection.hasFreeStream && !reportsFailure;
+    const nowMs = this.deps.clock.monotonicMs();
+    if (sendsRequest || nowMs - this.#pingedMs >= upstreamLimits.pingMs) {
+      this.#pingedMs = nowMs;
+      this.connection.ping();
+      this.liveness.expectResponse();
+    }
+    if (reportsFailure) throw new Error("the member reports that it cannot serve");
+    if (sendsRequest) await probeProgress(this);
+  }
+}

@@ -1,0 +1,275 @@
+import type { Member, UpstreamDeps } from "./member.ts";
+import {
+  type CallLimit,
+  ClientError,
+  type ConnectionUse,
+  hasOrderedProgress,
+  notConnectedError,
+  Status,
+} from "../../../client/policy/index.ts";
+import type { MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import { pushLimits } from "../../../wire/http/index.ts";
+import { upstreamLimits } from "../limits.ts";
+import { classifyHealth, type Health, type MemberReport } from "./classify-health.ts";
+import { MemberDialer } from "./member-dialer.ts";
+import type { MemberLink } from "./member-link.ts";
+import { type ProbeResult, probeState } from "./probe.ts";
+import { readReports } from "./reports.ts";
+
+/** What a member needs to know about the others. */
+interface UpstreamPool {
+  changed(): void;
+  /** Records a member's log index, and returns one that the cluster had reached before this round of polls. */
+  exchangeIndex(index: number): number;
+  /** @returns why the member must not be used; undefined if it may */
+  findObjection(result: ProbeResult): string | undefined;
+  compacted(): void;
+  hasBetter(): boolean;
+  isPreferred(): boolean;
+  findHealthy(limit: CallLimit): Promise<MemberLink>;
+}
+
+/** The proxy's view of one member: its health, from its reports and from the progress of its requests. */
+export class Upstream implements Member {
+  readonly urls: readonly string[];
+  readonly dialer: MemberDialer;
+  readonly tieBreaker: number;
+  readonly movables = new Set<ConnectionUse>();
+  readonly separate = new Set<ConnectionUse>();
+  /** The shortest time in which it has responded since it connected. */
+  roundTripMs: number = Number.POSITIVE_INFINITY;
+  readonly #deps: UpstreamDeps;
+  readonly #pool: UpstreamPool;
+  #probed: ProbeResult | undefined;
+  #reportedHealth: Health = "unfit";
+  /** It has made no progress while another member did. */
+  #isStalled = false;
+  #isStopped = false;
+  #failure = "";
+  #loggedState = "unfit 0";
+  /** The connection whose reports are read. */
+  #followed: MemberLink | undefined;
+  #pollTimer: Timer | undefined;
+  #review: Timer | undefined;
+  #unhealthySinceMs: MonotonicMs | undefined;
+
+  constructor(urls: readonly string[], deps: UpstreamDeps, pool: UpstreamPool) {
+    this.urls = urls;
+    this.tieBreaker = deps.fraction();
+    this.#deps = deps;
+    this.#pool = pool;
+    this.dialer = new MemberDialer(this, deps, {
+      opened: (link) => (this.dialer.links.length === 1 ? void this.#follow(link) : this.#changed()),
+      failed: (url, reason) => this.#onDisconnected(url, reason),
+      dead: (reason) => this.failed(reason),
+      findHealthy: async (limit) => {
+        const link = await pool.findHealthy(limit);
+        this.#isStalled = link.upstream !== this;
+        this.#changed();
+        return link;
+      },
+    });
+  }
+
+  get url(): string {
+    return this.dialer.url;
+  }
+
+  get state(): MemberReport | undefined {
+    return this.#probed?.state;
+  }
+
+  get canPush(): boolean {
+    return this.#probed?.kind === "report" && this.#probed.state.canPush === true;
+  }
+
+  get reportsFailure(): boolean {
+    return this.#reportedHealth === "leaderless" || this.state?.isStalled === true;
+  }
+
+  get hasOrderedProgress(): boolean {
+    const probed = this.#probed;
+    return probed?.kind === "report" || (probed?.kind === "status" && hasOrderedProgress(probed.version));
+  }
+
+  get lendsIdentity(): boolean {
+    return this.#probed?.kind !== "report" && this.dialer.links.some(({ hasCommonName }) => hasCommonName);
+  }
+
+  /** Whether it is too early to tell if the member can be reached. */
+  get isConnecting(): boolean {
+    return this.#probed === undefined && (this.dialer.isDialling || this.dialer.links.length > 0);
+  }
+
+  get health(): Health {
+    const health = this.#isStopped ? "unfit" : this.#reportedHealth;
+    if (health === "unfit" || health === "learner") return health;
+    if (this.dialer.links.every(({ isSilent }) => isSilent)) return "silent";
+    return this.#isStalled && health === "fit" ? "behind" : health;
+  }
+
+  get impairment(): number {
+    return this.state?.impairment ?? 0;
+  }
+
+  get openStreams(): number {
+    return this.dialer.links.reduce((sum, { connection }) => sum + connection.openStreams, 0);
+  }
+
+  /** Why it cannot be reached; empty if it can. */
+  get failure(): string {
+    return this.#failure;
+  }
+
+  /** Probes the member. @returns the connection on which it has shown progress */
+  async checkProgress(): Promise<MemberLink | undefined> {
+    this.dialer.redialSoon();
+    const link = this.#reportedHealth === "fit" ? this.dialer.link("common") : undefined;
+    if (link === undefined || !(await link.makesProgress())) return undefined;
+    this.#isStalled = false;
+    return link;
+  }
+
+  markLearner(): void {
+    if (this.#probed?.kind === "withheld") this.#reportedHealth = "learner";
+  }
+
+  /** Closes all connections to the member. It is dialled again later. */
+  failed(reason: string): void {
+    this.dialer.closeAll(reason);
+    const error = new ClientError({ code: Status.unavailable, message: reason });
+    for (const use of [...this.separate]) use.cancel(error);
+  }
+
+  /** Lets running requests finish, and moves streams to other members. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#pollTimer?.cancel();
+    this.#review?.cancel();
+    this.#review = undefined;
+    this.dialer.stop();
+    this.#moveStreams();
+    this.#scheduleReview();
+  }
+
+  destroy(reason: string): void {
+    this.movables.clear();
+    this.stop();
+    this.failed(reason);
+  }
+
+  #onDisconnected(address: string, reason: string): void {
+    if (this.dialer.links.length === 0) {
+      const isNew = this.urls.length === 1 ? reason !== this.#failure : this.#failure === "";
+      if (isNew) this.#deps.logger.warn("a member cannot be reached", { address, error: reason });
+      this.#failure = reason;
+      this.#probed = this.#followed = undefined;
+      this.#reportedHealth = "unfit";
+      this.#isStalled = false;
+      this.roundTripMs = Number.POSITIVE_INFINITY;
+      // A member that is going away still serves its streams briefly.
+      this.#moveStreams();
+    }
+    this.#changed();
+  }
+
+  /** Polls the member, and then reads its reports for as long as it pushes them. */
+  async #follow(link: MemberLink): Promise<void> {
+    const { clock } = this.#deps;
+    const isCurrent = (): boolean => this.#followed === link && !this.#isStopped;
+    const sentMs = clock.monotonicMs();
+    this.#followed = link;
+    this.#pollTimer?.cancel();
+    const result = await probeState(link);
+    if (!isCurrent()) return;
+    if (result === "loop") return this.failed("it leads back to this proxy");
+    if (result !== "silent") this.#update(result, sentMs);
+    while (isCurrent() && this.canPush && (await this.#readPushed(link)));
+    if (!isCurrent()) return;
+    this.#pollTimer = clock.after(upstreamLimits.pollMs, () => {
+      const { links } = this.dialer;
+      if (isCurrent()) void this.#follow(links.find(({ isSilent }) => !isSilent) ?? links[0]!);
+    });
+  }
+
+  /** @returns whether to open the next stream at once */
+  async #readPushed(link: MemberLink): Promise<boolean> {
+    const { clock } = this.#deps;
+    const isInUse = (): boolean => this.movables.size > 0 || this.#pool.isPreferred();
+    const hasHeartbeats = isInUse();
+    const sentMs = clock.monotonicMs();
+    const outcome = await readReports(link, {
+      query: hasHeartbeats ? "?follow&heartbeat" : "?follow",
+      silenceMs: (hasHeartbeats ? pushLimits.heartbeatMs : pushLimits.reportMs) + link.path.silenceMs,
+      onLine: (state) => {
+        if (!link.isOpen) return false;
+        if (state !== undefined) this.#update({ kind: "report", state }, sentMs);
+        if (this.health === "fit") link.monitor.noteProgress();
+        return hasHeartbeats === isInUse();
+      },
+    });
+    if (outcome === "silent" && !(await link.makesProgress())) this.#changed();
+    return outcome === "ended" && clock.monotonicMs() - sentMs >= upstreamLimits.pollMs;
+  }
+
+  #update(result: ProbeResult, sentMs: MonotonicMs): void {
+    const { clock, logger } = this.#deps;
+    const elapsedMs = clock.monotonicMs() - sentMs;
+    const reason = this.#pool.findObjection(result);
+    // Handling a report may have replaced the pool's members, including this one.
+    if (this.#isStopped) return;
+    if (reason !== undefined) {
+      if (reason !== this.#failure)
+        logger.error("a member of another cluster is not used", { address: this.url, reason });
+      this.failed(reason);
+      return;
+    }
+    const isCompacted = this.#probed !== undefined && result.state?.compactRevision !== this.state?.compactRevision;
+    this.#probed = result;
+    if (isCompacted && this.movables.size > 0) this.#pool.compacted();
+    this.#failure = "";
+    this.roundTripMs = Math.min(this.roundTripMs, elapsedMs);
+    this.dialer.confirm();
+    if (result.kind === "withheld") this.#reportedHealth = result.hasLeader ? "fit" : "leaderless";
+    else {
+      const expected = this.#pool.exchangeIndex(result.state.committed);
+      // A member that pushes reports a lag as a stall, and would not report the end of a lag found here.
+      const applied = this.canPush ? Number.POSITIVE_INFINITY : result.state.applied;
+      this.#reportedHealth = classifyHealth({ ...result.state, applied }, expected);
+    }
+    this.#changed();
+  }
+
+  #changed(): void {
+    const { health, impairment } = this;
+    if (`${health} ${impairment}` !== this.#loggedState && health !== "unfit") {
+      const fields = { address: this.url, state: health, ...(impairment > 0 && { impairment }) };
+      this.#deps.logger.info("a member's state has changed", fields);
+    }
+    this.#loggedState = `${health} ${impairment}`;
+    this.#scheduleReview();
+    this.#pool.changed();
+  }
+
+  /** While the member is unhealthy, checks whether it has recovered, and whether its streams can leave. */
+  #scheduleReview(): void {
+    const { clock } = this.#deps;
+    const { health } = this;
+    const isSettled = health === "unfit" ? this.movables.size === 0 : health === "fit" && this.impairment === 0;
+    this.#unhealthySinceMs = isSettled ? undefined : (this.#unhealthySinceMs ?? clock.monotonicMs());
+    if (isSettled) return;
+    this.#review ??= clock.after(upstreamLimits.pollMs, () => {
+      this.#review = undefined;
+      this.#changed();
+      if (this.#isStalled || this.health === "silent") void this.checkProgress();
+      const sinceMs = this.#unhealthySinceMs;
+      if (sinceMs !== undefined && clock.monotonicMs() - sinceMs >= upstreamLimits.unhealthyMs) this.#moveStreams();
+    });
+  }
+
+  #moveStreams(): void {
+    if (this.movables.size === 0 || !this.#pool.hasBetter()) return;
+    const reason = notConnectedError(this.url);
+    for (const stream of [...this.movables]) stream.cancel(reason);
+  }
+}

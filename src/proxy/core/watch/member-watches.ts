@@ -1,0 +1,187 @@
+import { assert, Queue, type Reservation } from "../../../platform/base/index.ts";
+import { StatusError } from "../../../wire/grpc/index.ts";
+import type { HeaderPair } from "../../../wire/http2/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import { MemberStream, type StreamFailure } from "../calls/member-stream.ts";
+import { streamLimits } from "../limits.ts";
+import type { MemberLink } from "../members/member-link.ts";
+import { type Events, noWatchId, readEvents } from "./watch-messages.ts";
+
+const { Watch } = services["etcdserverpb.Watch"];
+const { WatchCancelRequest, WatchProgressRequest, WatchRequest, WatchResponse } = etcdserverpb;
+type CreateRequest = etcdserverpb.WatchCreateRequest;
+type Response = etcdserverpb.WatchResponse;
+
+/** Rewrites one watch between the proxy and a member. A shared watch passes it only once. */
+export type WatchLayer = (request: CreateRequest, memory: Reservation) => LayeredWatch;
+
+interface LayeredWatch {
+  readonly request: CreateRequest;
+  /** Converts a response with events. It returns undefined to hold them back, and an error to end the stream. */
+  convert(message: Buffer): Buffer | StatusError | undefined;
+  close(): void;
+}
+
+interface MemberWatchesOptions<Owner> {
+  readonly metadata: readonly HeaderPair[];
+  readonly memory: Reservation;
+  readonly layer: WatchLayer | undefined;
+  /** The member has accepted the watch, or rejected it (`response.canceled`). */
+  onCreated(owner: Owner, response: Response): void;
+  onEvents(owner: Owner, events: Events): void;
+  /** See `MemberStream.passLarge`. */
+  onLarge(owner: Owner, head: Events): void;
+  /** A progress notification or a cancellation. */
+  onNotice(owner: Owner, response: Response): void;
+  /** The response to a progress request, and the watches for which it holds. */
+  onProgress(response: Response, covered: Owner[]): void;
+  onEnd(failure: StreamFailure | undefined): void;
+  onDrain?(): void;
+}
+
+interface MemberWatch<Owner> {
+  readonly owner: Owner;
+  readonly layered: LayeredWatch | undefined;
+  /** The progress requests before this watch. Their responses may arrive after its confirmation. */
+  readonly requestsBefore: number;
+  /** The member's ID for it, once it is confirmed. */
+  id: number | undefined;
+}
+
+/** The watches on one stream to one member. */
+export class MemberWatches<Owner> {
+  readonly stream: MemberStream;
+  readonly #options: MemberWatchesOptions<Owner>;
+  readonly #byOwner = new Map<Owner, MemberWatch<Owner>>();
+  readonly #byId = new Map<number, MemberWatch<Owner>>();
+  /** Members respond to create requests in order, which is the only way to match a response with its watch. */
+  readonly #creating = new Queue<MemberWatch<Owner>>();
+  /** Members skip some progress requests, so the nth response belongs to the nth request or a later one. */
+  #progressRequests = 0;
+  #progressResponses = 0;
+
+  constructor(link: MemberLink, options: MemberWatchesOptions<Owner>) {
+    this.#options = options;
+    this.stream = new MemberStream(link, {
+      path: Watch.path,
+      metadata: options.metadata,
+      memory: options.memory,
+      use: { kind: "stream", onStall: "move", requestBytes: 0 },
+      wholeBytesMax: options.layer === undefined ? streamLimits.watchResponseBytesMax : Number.POSITIVE_INFINITY,
+      onMessage: (message) => this.#onMessage(message),
+      onLarge: (bytes) => {
+        const head = readEvents(bytes, true)!;
+        const watch = this.#byId.get(head.watchId);
+        if (watch !== undefined) options.onLarge(watch.owner, head);
+      },
+      onEnd: (failure) => this.#end(failure),
+      onDrain: () => options.onDrain?.(),
+    });
+  }
+
+  get size(): number {
+    return this.#byOwner.size;
+  }
+
+  isConfirmed(owner: Owner): boolean {
+    return this.#byOwner.get(owner)?.id !== undefined;
+  }
+
+  create(owner: Owner, request: CreateRequest): void {
+    const layered = this.#options.layer?.(request, this.#options.memory);
+    const watch = { owner, layered, requestsBefore: this.#progressRequests, id: undefined };
+    this.#byOwner.set(owner, watch);
+    this.#creating.push(watch);
+    this.#send({ createRequest: { ...(layered?.request ?? request), watchId: 0n } });
+  }
+
+  /** Cancels a confirmed watch. Its owner gets the remaining events and the member's response. */
+  requestCancel(owner: Owner): void {
+    this.#sendCancel(this.#byOwner.get(owner)!.id!);
+  }
+
+  /** Cancels a watch. Its owner gets nothing more. */
+  remove(owner: Owner): void {
+    const watch = this.#byOwner.get(owner);
+    if (watch !== undefined) this.#forget(watch);
+    if (watch?.id !== undefined) this.#sendCancel(watch.id);
+  }
+
+  requestProgress(): void {
+    this.#progressRequests++;
+    this.#send({ progressRequest: WatchProgressRequest.create() });
+  }
+
+  close(): void {
+    this.stream.cancel();
+    for (const watch of this.#byOwner.values()) this.#forget(watch);
+  }
+
+  #onMessage(message: Buffer): void {
+    const events = readEvents(message);
+    if (events === undefined) {
+this.#onControl(WatchResponse.decode(message));
+return;
+}
+    this.stream.link.monitor.noteProgress();
+    const watch = this.#byId.get(events.watchId);
+    if (watch === undefined) return;
+    const converted = watch.layered === undefined ? message : watch.layered.convert(message);
+    if (converted instanceof StatusError)
+      this.#end({ kind: "status", code: converted.code, message: converted.message });
+    else if (converted !== undefined)
+      this.#options.onEvents(watch.owner, converted === message ? events : readEvents(converted)!);
+  }
+
+  #onControl(response: Response): void {
+    const watch = this.#byId.get(Number(response.watchId));
+    if (response.created) this.#onCreated(response);
+    else if (response.watchId === noWatchId) {
+      const responses = ++this.#progressResponses;
+      const covered = [...this.#byId.values()].filter(({ requestsBefore }) => requestsBefore < responses);
+      this.#options.onProgress(
+        response,
+        covered.map(({ owner }) => owner),
+      );
+    } else if (watch !== undefined) {
+      // After a compaction, the member keeps the ID until the watch is cancelled.
+      if (response.compactRevision > 0) this.remove(watch.owner);
+      else if (response.canceled) this.#forget(watch);
+      this.#options.onNotice(watch.owner, response);
+    }
+  }
+
+  #onCreated(response: Response): void {
+    const watch = this.#creating.shift();
+    assert(watch !== undefined, "a member confirms only requested watches");
+    if (this.#byOwner.get(watch.owner) !== watch) {
+      if (!response.canceled) this.#sendCancel(Number(response.watchId));
+      return;
+    }
+    if (response.canceled) this.#forget(watch);
+    else {
+      watch.id = Number(response.watchId);
+      this.#byId.set(watch.id, watch);
+    }
+    this.#options.onCreated(watch.owner, response);
+  }
+
+  #forget({ owner, id, layered }: MemberWatch<Owner>): void {
+    this.#byOwner.delete(owner);
+    if (id !== undefined) this.#byId.delete(id);
+    layered?.close();
+  }
+
+  #end(failure: StreamFailure | undefined): void {
+    this.close();
+    this.#options.onEnd(failure);
+  }
+
+  #sendCancel(id: number): void {
+    this.#send({ cancelRequest: WatchCancelRequest.create({ watchId: BigInt(id) }) });
+  }
+
+  #send(fields: Partial<etcdserverpb.WatchRequest>): void {
+    this.stream.send(WatchRequest.encode(WatchRequest.create(fields)));
+  }
+}

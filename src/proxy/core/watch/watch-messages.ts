@@ -1,0 +1,76 @@
+// Reads a WatchResponse without decoding its events.
+import { etcdserverpb, Reader } from "../../../wire/protobuf/index.ts";
+
+const { WatchResponse } = etcdserverpb;
+
+/** The watch ID of a rejection, and of the response to a progress request. */
+export const noWatchId = -1n;
+
+/** A response with events, in parts that are the same for all its watchers. */
+export interface Events {
+  /** The encoded fields before and after the watch ID. */
+  readonly before: Buffer;
+  readonly after: Buffer;
+  readonly watchId: number;
+  readonly isFragment: boolean;
+  readonly count: number;
+  readonly firstRevision: number;
+  readonly lastRevision: number;
+}
+
+const where = "etcdserverpb.WatchResponse";
+const varint = (field: number): number => field << 3;
+const delimited = (field: number): number => (field << 3) | 2;
+const eventTag = delimited(11);
+
+function skip(reader: Reader, tag: number): void {
+  if ((tag & 7) !== 2) reader.skip(tag, undefined, { name: where, fields: [] });
+  else {
+    const outer = reader.enter(where);
+    reader.at = reader.end;
+    reader.leave(outer);
+  }
+}
+
+/**
+ * Returns undefined for a response without events. With `isHead`, `message` is only the start of one, and the result
+ * has no revisions. Members write the fields in the order of their numbers, so the events come last.
+ * @throws {ProtobufError}
+ */
+export function readEvents(message: Buffer, isHead = false): Events | undefined {
+  const reader = new Reader(message);
+  let [idStart, idEnd, watchId, isFragment, count, firstAt, lastAt] = [0, 0, 0, false, 0, 0, 0];
+  while (reader.at < reader.end) {
+    const { at } = reader;
+    const tag = reader.tag(where);
+    if (tag === eventTag) {
+      lastAt = reader.at;
+      if (count++ === 0) firstAt = lastAt;
+      if (isHead) break;
+    }
+    if (tag === varint(2)) [idStart, watchId, idEnd] = [at, reader.int64Number(where), reader.at];
+    else if (tag === varint(7)) isFragment = reader.bool(where);
+    else skip(reader, tag);
+    // An ID of 0 is not written. Another one goes after the header.
+    if (tag === delimited(1) && idEnd === 0) idStart = idEnd = reader.at;
+  }
+  if (count === 0) return undefined;
+  const lastRevision = isHead ? 0 : readModRevision(message, lastAt);
+  const firstRevision = count === 1 ? lastRevision : readModRevision(message, firstAt);
+  const [before, after] = [message.subarray(0, idStart), message.subarray(idEnd)];
+  return { before, after, watchId, isFragment, count, firstRevision, lastRevision };
+}
+
+/** Reads `Event.kv.mod_revision`. */
+function readModRevision(message: Buffer, eventAt: number): number {
+  const reader = new Reader(message, eventAt);
+  for (const wanted of [delimited(2), varint(3)]) {
+    reader.enter(where);
+    for (let tag = reader.tag(where); tag !== wanted; tag = reader.tag(where)) skip(reader, tag);
+  }
+  return reader.int64Number(where);
+}
+
+export function encodeResponse(fields: Partial<etcdserverpb.WatchResponse>): Buffer {
+  return WatchResponse.encode(WatchResponse.create(fields));
+}
