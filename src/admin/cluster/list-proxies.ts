@@ -9,7 +9,7 @@ import { type CertPaths, locateCa } from "../certs/paths.ts";
 import { getPeerTls, queryPeer } from "../peer-queries.ts";
 import type { MemberReport } from "./cluster-access.ts";
 
-/** A running proxy probes every member each second, and reconnects within a few seconds. */
+/** A running proxy has a stream at every member or polls it each second, and reconnects within a few seconds. */
 const connectedMs = 10_000;
 
 /** A field is null if it is unknown: members forget proxies on restart, and proxies of release 1.0 report nothing. */
@@ -53,14 +53,17 @@ function mergeProxies(
   contacts: readonly ProxyContact[],
   { issued, now }: { readonly issued: readonly Issued[]; readonly now: Date },
 ): ListedProxy[] {
-  const certificates = issued.filter(({ kind }) => kind === "proxy");
-  const newestFirst = contacts.toSorted((a, b) => a.agoMs - b.agoMs);
-  const names = [...new Set([...certificates, ...contacts].map(({ name }) => name))].sort();
+  const certificates = Map.groupBy(
+    issued.filter(({ kind }) => kind === "proxy"),
+    ({ name }) => name,
+  );
+  const newest = new Map(contacts.toSorted((a, b) => b.agoMs - a.agoMs).map((one) => [one.name, one]));
+  const names = [...new Set([...certificates.keys(), ...newest.keys()])].sort();
   return names.flatMap((name) => {
-    const own = certificates.filter((one) => one.name === name);
+    const own = certificates.get(name) ?? [];
     const valid = own.find(({ revokedAt }) => revokedAt === undefined);
     if (own.length > 0 && valid === undefined) return [];
-    const contact = newestFirst.find((one) => one.name === name);
+    const contact = newest.get(name);
     // The proxy's own report is preferred, because the CA's newest certificate may not be installed yet.
     const end = contact?.certificateEndMs ?? valid?.to;
     return {

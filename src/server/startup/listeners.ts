@@ -13,6 +13,7 @@ import {
   memoryLimitBytes,
   openClientMemory,
   openListener,
+  RealRandom,
   startReading,
 } from "../../platform/host/index.ts";
 import { IoThreads, planThreads } from "../../platform/io-threads/index.ts";
@@ -22,6 +23,7 @@ import {
   clientEndpoints,
   type EndpointSource,
   metricsEndpoints,
+  ReportFeed,
   repairingEndpoints,
   reportCluster,
   v2Endpoints,
@@ -223,6 +225,7 @@ export class Listeners {
     const receiveBytesMax = settings.maxRequestBytes + grpcOverheadBytes;
     const size = { configuredBytes: settings.clientMemoryBytes, runtimeBytes, requestBytesMax: receiveBytesMax };
     const turns = new Turns(clock);
+    const feed = createReportFeed(deps, this.proxyContacts);
     const clients = createClientServer({
       ...deps,
       budget: openClientMemory(size, { clock, logger, metrics: deps.metrics.etcd }),
@@ -238,7 +241,7 @@ export class Listeners {
             profiles: profiler && profileEndpoints(profiler),
             console: deps.console?.(gateway),
             proxyCertificates: deps.proxyCertificates,
-            proxyContacts: this.proxyContacts,
+            clusterReport: (request) => feed.handle(request),
             v2: settings.enableV2
               ? v2Endpoints({
                   ...deps,
@@ -267,6 +270,7 @@ export class Listeners {
     this.#clients.open({ ...serving, threads });
     this.#metrics.open({ accept: (socket) => void metrics.emit("connection", socket), tls: tls.clients, clock });
     this.#close = async (graceMs) => {
+      feed.stop();
       await clients.stop(graceMs);
       metrics.closeAllConnections();
       await threads.stop();
@@ -293,18 +297,27 @@ export class Listeners {
   }
 }
 
+function createReportFeed({ member, conditions, clock }: ListenersDeps, contacts: ProxyContacts): ReportFeed {
+  return new ReportFeed({
+    clock,
+    random: new RealRandom(),
+    contacts,
+    report: () => reportCluster(member, conditions.list()),
+    readLinearizably: () => member.kv.checkRead({ serializable: false }),
+  });
+}
+
 function endpointSource({
   conditions,
   member,
   metrics,
-}: ListenersDeps): Omit<EndpointSource, "console" | "gateway" | "profiles" | "v2"> {
+}: ListenersDeps): Omit<EndpointSource, "clusterReport" | "console" | "gateway" | "profiles" | "v2"> {
   const { etcd } = metrics;
   return {
     serverVersion: etcdVersion,
     clusterVersion: () => member.status.clusterVersion,
     storageVersion: () => member.status.storageVersion ?? "unknown",
     metrics: async () => (await metrics.scrape()).text,
-    clusterReport: () => reportCluster(member, conditions.list()),
     conditions: () => conditions.report(),
     dataCondition: () => member.status.dataCondition,
     debugVars: () => debugVars(member),

@@ -7,7 +7,7 @@ import type { HttpRequest } from "./http-handler.ts";
  */
 const lightConnectionBytes = 256 * 1024;
 
-const essentialPaths = /^\/(health|livez|readyz)\b|\/lease\/keepalive$/;
+const essentialPaths = /^\/(health|livez|readyz|cluster)\b|\/lease\/keepalive$/;
 
 /** The order in which members and proxies serve requests: health checks and lease renewals first. */
 export function chooseTurnWeight(

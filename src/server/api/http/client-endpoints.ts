@@ -5,14 +5,10 @@ import {
   type ConditionReport,
   conditionsPath,
   type DataCondition,
-  type ProxyContacts,
-  proxyField,
 } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
-  type ClusterReport,
   clusterReportPath,
-  encodeClusterReport,
   type HttpEndpoints,
   type HttpHandler,
   type HttpRequest,
@@ -38,9 +34,8 @@ export interface EndpointSource {
   debugVars(): Promise<Record<string, unknown>>;
   conditions(): ConditionReport;
   dataCondition(): DataCondition;
-  clusterReport(): Promise<ClusterReport>;
-  /** Records which proxies request the cluster report. */
-  readonly proxyContacts?: ProxyContacts;
+  /** Handles `/cluster`. */
+  readonly clusterReport: HttpHandler;
   /** Handles paths below `/v3/`; undefined if the gateway is disabled. */
   readonly gateway: HttpHandler | undefined;
   /** Handles paths below `/debug/pprof/`; undefined if profiles are disabled. */
@@ -55,7 +50,6 @@ export interface EndpointSource {
 
 export const integrityPath = "/appliance/integrity";
 export const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
-const reportHeaders = { "Content-Type": "application/json", "Cache-Control": "no-store" };
 
 /**
  * The plain HTTP endpoints of the client port: `/version`, `/health`, `/livez`, `/readyz`, `/metrics`, `/debug/vars`,
@@ -66,11 +60,7 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   const others = route({
     ...monitoringRoutes(source),
     "/appliance/certificate": source.proxyCertificates ?? (() => notFound),
-    [clusterReportPath]: async ({ method, headers, peer }) => {
-      if (method !== "GET") return methodNotAllowed("GET");
-      source.proxyContacts?.record(headers.get(proxyField), peer.remoteAddress);
-      return { status: 200, headers: reportHeaders, body: encodeClusterReport(await source.clusterReport()) };
-    },
+    [clusterReportPath]: source.clusterReport,
     [conditionsPath]: ({ method }) =>
       method === "GET" ? jsonResponse(200, source.conditions()) : methodNotAllowed("GET"),
     [integrityPath]: ({ method }) =>

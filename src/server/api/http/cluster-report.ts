@@ -1,8 +1,9 @@
 import { type Finding, rateImpairment } from "../../../platform/base/index.ts";
 import type { ClusterReport } from "../../../wire/http/index.ts";
 import type { Member } from "../../core/index.ts";
+import { nameOfAlarm } from "./health.ts";
 
-/** Builds the report that proxies poll. It uses only local state, so a member without a quorum can respond too. */
+/** Builds the report for proxies. It uses only local state, so a member without a quorum can respond too. */
 export async function reportCluster(member: Member, conditions: readonly Finding[]): Promise<ClusterReport> {
   const { restoredAtMs, origin, ancestors } = await member.status.lineage();
   const members = await member.members.list({ linearizable: false });
@@ -13,6 +14,7 @@ export async function reportCluster(member: Member, conditions: readonly Finding
     leader: raft.leader,
     isLearner: member.status.isLearner,
     impairment: rateImpairment(conditions),
+    alarms: [...new Set(member.alarms.replicated().map(({ alarm }) => nameOfAlarm(alarm)))],
     committed: raft.committedIndex,
     applied: raft.appliedIndex,
     revision: member.header().revision,

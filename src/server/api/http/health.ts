@@ -66,7 +66,7 @@ async function findReason(
   }
 }
 
-function nameOfAlarm(alarm: number): string {
+export function nameOfAlarm(alarm: number): string {
   if (alarm === AlarmType.NOSPACE) return "NOSPACE";
   return alarm === AlarmType.CORRUPT ? "CORRUPT" : "UNKNOWN";
 }
