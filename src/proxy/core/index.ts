@@ -5,9 +5,9 @@ export { callMember, MemberCall, type MemberRequest } from "./calls/member-call.
 export { encoded, lostText, prefixBytes } from "./calls/member-stream.ts";
 export { methodAt, type ProxiedMethod, takesSingleRequest } from "./calls/methods.ts";
 export { memberHttp2Limits, streamLimits, upstreamLimits } from "./limits.ts";
+export type { Member, UpstreamDeps } from "./members/member.ts";
 export { chooseLane, type MemberLink } from "./members/member-link.ts";
 export { type ClientSession, MemberPool } from "./members/member-pool.ts";
 export { loopText, type ProbeResult, probeCall } from "./members/probe.ts";
-export type { Member, UpstreamDeps } from "./members/member.ts";
 export { watchMethod } from "./watch/client-watches.ts";
 export type { WatchLayer } from "./watch/member-watches.ts";

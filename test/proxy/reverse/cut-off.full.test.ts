@@ -32,7 +32,6 @@ test("streams leave a member that is cut off from the others", async (t) => {
         args: ["--proxy-endpoints", endpointsOf(cluster.members), "--proxy-failure-wait=500"],
       });
       cluster.beforeEnd(() => void proxy.dispose());
-      // Each connection gets its own member, round-robin.
       const clients = cluster.members.map(() => new EtcdClient(proxy.endpoint));
       cluster.beforeEnd(() => {
         for (const client of clients) client.close();

@@ -5,7 +5,6 @@ import { FakeServer, Rejection, streaming, unaryHandler } from "../../../src/cli
 import { etcdErrors, StatusCode } from "../../../src/platform/base/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
-import { EtcdClient } from "../../support/etcd-client.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 
 const { LeaseKeepAliveRequest, LeaseKeepAliveResponse, PutRequest, PutResponse } = etcdserverpb;
@@ -24,36 +23,31 @@ const calls = [
 
 for (const { code, method } of calls) {
   test(`${method.name} goes to a voter after a learner has rejected it with code ${code}`, async (t) => {
-    const learner = await FakeServer.start(t, [
-      withholdsStatus,
-      unaryHandler(Put, () => {
-        throw new Rejection(code, details);
-      }),
-      streaming(LeaseKeepAlive, (call) => call.emit("error", { code, details })),
-    ]);
-    const voter = await FakeServer.start(t, [
-      withholdsStatus,
-      unaryHandler(Put, () => PutResponse.create()),
-      streaming(LeaseKeepAlive, (call) => call.on("data", () => call.write(LeaseKeepAliveResponse.create({ id: 1n })))),
-    ]);
-    const endpoints = [learner, voter].map(({ endpoint }) => `http://${endpoint}`).join();
+    // The proxy chooses at random, so the member that gets the first call is the learner.
+    const called: number[] = [];
+    const isLearner = (n: number) => called.push(n) > 0 && called[0] === n;
+    const start = (n: number) =>
+      FakeServer.start(t, [
+        withholdsStatus,
+        unaryHandler(Put, () => {
+          if (isLearner(n)) throw new Rejection(code, details);
+          return PutResponse.create();
+        }),
+        streaming(LeaseKeepAlive, (call) => {
+          if (isLearner(n)) call.emit("error", { code, details });
+          else call.on("data", () => call.write(LeaseKeepAliveResponse.create({ id: 1n }))).on("end", () => call.end());
+        }),
+      ]);
+    const endpoints = [await start(0), await start(1)].map(({ endpoint }) => `http://${endpoint}`).join();
     const proxy = await ProxyProcess.create({ args: ["--proxy-endpoints", endpoints] });
     t.after(() => proxy.dispose());
     proxy.run();
     await eventually("both members are used", async () => (proxy.log.match(/"state":"fit"/g) ?? []).length >= 2);
 
-    const outcomes: string[] = [];
-    // Each connection is assigned a member of its own.
-    await eventually("a call has reached the learner", async () => {
-      const client = new EtcdClient(proxy.endpoint);
-      t.after(() => client.close());
-      const outcome =
-        method === Put
-          ? await client.call(Put, PutRequest.create())
-          : await client.exchange(LeaseKeepAlive, LeaseKeepAliveRequest.create({ id: 1n }));
-      outcomes.push(outcome.kind);
-      return learner.callsOf(method.path).length > 0;
-    });
-    assert.deepEqual(new Set(outcomes), new Set(["answered"]));
+    const outcome =
+      method === Put
+        ? await proxy.client.call(Put, PutRequest.create())
+        : await proxy.client.exchange(LeaseKeepAlive, LeaseKeepAliveRequest.create({ id: 1n }));
+    assert.deepEqual([outcome.kind, called.toSorted()], ["answered", [0, 1]]);
   });
 }

@@ -72,9 +72,6 @@ type Reading =
   | { readonly kind: "whole"; readonly message: Buffer; filled: number }
   | { readonly kind: "passing" | "discarding"; leftBytes: number; wake?: () => void };
 
-/** A buffered response is in memory up to three times: as received, decoded, and encoded again. */
-const responseCopies = 3;
-
 /**
  * One gRPC call to one member. Bytes return to the flow-control window only when they are consumed, so a slow client
  * applies backpressure to the member.
@@ -262,10 +259,12 @@ export class MemberStream implements ResponseReceiver {
   }
 
   async #reserve(length: number): Promise<void> {
-    const { memory } = this.#options;
+    const { memory, use } = this.#options;
+    // The response to a call is buffered only to be decoded and encoded again.
+    const bytes = use.kind === "call" ? 3 * length : length;
     this.#reading = { kind: "memory" };
-    if (!memory.tryGrow(responseCopies * length)) await memory.grow(responseCopies * length);
-    this.#reservedBytes = responseCopies * length;
+    if (!memory.tryGrow(bytes)) await memory.grow(bytes);
+    this.#reservedBytes = bytes;
     if (this.#isOver) return this.#unreserve();
     this.#reading = { kind: "whole", message: Buffer.allocUnsafe(length), filled: 0 };
     this.#read();

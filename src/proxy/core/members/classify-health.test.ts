@@ -14,7 +14,14 @@ test("a member's health depends on its leader and its progress", () => {
   assert.equal(classifyHealth(report, 5_101), "behind");
 });
 
-const member = (health: Health, facts = {}) => ({ health, impairment: 0, roundTripMs: 1, openStreams: 0, tieBreaker: 0.5, ...facts });
+const member = (health: Health, facts = {}) => ({
+  health,
+  impairment: 0,
+  roundTripMs: 1,
+  openStreams: 0,
+  tieBreaker: 0.5,
+  ...facts,
+});
 
 test("members are ranked by health, impairment, distance, a large surplus of streams and chance, in that order", () => {
   const ranked = [

@@ -1,6 +1,6 @@
-import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { LivenessCheck } from "./liveness-check.ts";
 
 function setUp(timeouts = {}) {
@@ -13,7 +13,10 @@ function setUp(timeouts = {}) {
 }
 
 test("a connection is dead if an expected response stays away for the read timeout", async () => {
-  for (const [readTimeoutMs, deadMs] of [[0, 5_000], [9_000, 9_000]] as const) {
+  for (const [readTimeoutMs, deadMs] of [
+    [0, 5_000],
+    [9_000, 9_000],
+  ] as const) {
     const { clock, reasons } = setUp({ readTimeoutMs });
     await clock.advance(deadMs - 1);
     assert.equal(reasons.length, 0);

@@ -2,8 +2,8 @@ import type { Duplex } from "node:stream";
 import type { CallLimit } from "../../../client/policy/index.ts";
 import type { MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import { upstreamLimits } from "../limits.ts";
-import { type Lane, MemberLink } from "./member-link.ts";
 import type { Member, UpstreamDeps } from "./member.ts";
+import { type Lane, MemberLink } from "./member-link.ts";
 
 interface DialerEvents {
   opened(link: MemberLink): void;
@@ -181,7 +181,7 @@ export class MemberDialer {
       const rounds = ++this.#failures / this.#urls.length;
       this.#soonMs = nowMs + Math.min(redialMs * 2 ** (rounds - 1), redialMsMax) * jitter;
       // The pause follows only after every URL has failed.
-      this.#redialAt(Number.isInteger(rounds) ? nowMs + Math.max(failureWaitMs, redialMs) * jitter : nowMs);
+      this.#redialAt(Number.isInteger(rounds) ? nowMs + Math.max(failureWaitMs, redialMs) * (2 - jitter) : nowMs);
     }
     this.#events.failed(url, reason);
   }

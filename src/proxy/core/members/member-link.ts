@@ -11,8 +11,8 @@ import type { Reservation } from "../../../platform/base/index.ts";
 import { type HeaderPair, Http2ClientConnection } from "../../../wire/http2/index.ts";
 import { streamLimits, upstreamLimits } from "../limits.ts";
 import { LivenessCheck } from "./liveness-check.ts";
-import { probeProgress } from "./probe.ts";
 import type { Member, UpstreamDeps } from "./member.ts";
+import { probeProgress } from "./probe.ts";
 
 /**
  * Each lane has its own connections. A member serves its connections in turn, and under memory pressure it sheds load

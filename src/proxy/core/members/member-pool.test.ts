@@ -40,7 +40,10 @@ class FakeMember {
     if (this.dialMs > 0) await new Promise<void>((resolve) => clock.after(this.dialMs, resolve));
     if (this.isDown) throw new Error("refused");
     const [near, far] = duplexPair();
-    new Http2Server({ clock, handler: new RecordingHandler(({ stream, head }) => this.#serve(head.path, stream)) }).accept(far);
+    new Http2Server({
+      clock,
+      handler: new RecordingHandler(({ stream, head }) => this.#serve(head.path, stream)),
+    }).accept(far);
     this.sockets.push(near);
     return near;
   }
@@ -56,17 +59,29 @@ class FakeMember {
   #serve(path: string, stream: Http2Stream): void {
     this.requests.push({ path, stream });
     const ids = { clusterId: 1n, memberId: BigInt(`0x${this.name}`), leader: 0xbn };
-    const report = encodeClusterReport({ ...ids, ...lineage, isLearner: false, canPush: true, committed: 1, applied: 1, revision: 1 });
+    const report = encodeClusterReport({
+      ...ids,
+      ...lineage,
+      isLearner: false,
+      canPush: true,
+      committed: 1,
+      applied: 1,
+      revision: 1,
+    });
     const push = (): void => {
       stream.sendPieces([Buffer.from(`${report}\n`)]);
       if (!path.includes("follow")) stream.finish();
-      else if (!stream.isClosed) this.#clock.after(pushLimits[path.includes("heartbeat") ? "heartbeatMs" : "reportMs"], push);
+      else if (!stream.isClosed)
+        this.#clock.after(pushLimits[path.includes("heartbeat") ? "heartbeatMs" : "reportMs"], push);
     };
     const respond = (): void => {
       stream.sendPieces([Buffer.from(`\0\0\0\0\x01${this.name}`)]);
       stream.finish([["grpc-status", "0"]]);
     };
-    stream.sendHeaders([[":status", "200"], ["content-type", "application/grpc"]]);
+    stream.sendHeaders([
+      [":status", "200"],
+      ["content-type", "application/grpc"],
+    ]);
     if (path.includes("linearizable")) this.#clock.after(this.quorumMs, push);
     else if (path.startsWith("/cluster")) push();
     else this.#clock.after(this.callMs, respond);
@@ -79,7 +94,16 @@ function setUp(t: TestContext) {
   const timeouts = { dialTimeoutMs: 1_000, failureWaitMs: 5_000, readTimeoutMs: 0, writeTimeoutMs: 0 };
   const random = { fraction: 0 };
   const dial = (url: string) => (url === "a" ? a : b).dial();
-  const pool = new MemberPool({ clock, logger, via: "test", http2Limits, hidesCertificate: false, fraction: () => random.fraction, dial, ...timeouts });
+  const pool = new MemberPool({
+    clock,
+    logger,
+    via: "test",
+    http2Limits,
+    hidesCertificate: false,
+    fraction: () => random.fraction,
+    dial,
+    ...timeouts,
+  });
   t.after(() => pool.stop());
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 50) {
@@ -93,9 +117,11 @@ function setUp(t: TestContext) {
     const startMs = clock.monotonicMs();
     let result: string | undefined;
     const response = callMember(pool, { path, session, memory, metadata: [], message: Buffer.alloc(0) });
-    void response.then(String, ({ message }) => message).then((text) => {
-      result = text;
-    });
+    void response
+      .then(String, ({ message }) => message)
+      .then((text) => {
+        result = text;
+      });
     while (result === undefined) await pass(50);
     return { result, ms: clock.monotonicMs() - startMs };
   };
@@ -106,14 +132,14 @@ function setUp(t: TestContext) {
   return { a, b, pool, random, pass, call, connect };
 }
 
-test("a failed member is dialled again after the failure wait, less its jitter", async (t) => {
+test("a failed member is dialled again after the failure wait, plus its jitter", async (t) => {
   const { a, b, random, pass, connect } = setUp(t);
   await connect([["b"]]);
   a.isDown = true;
   await connect();
   random.fraction = 0.5;
-  await pass(9_000);
-  assert.deepEqual([a.dials, b.dials], [[200, 5_200, 8_950], [0]]);
+  await pass(12_000);
+  assert.deepEqual([a.dials, b.dials], [[200, 5_200, 11_450], [0]]);
 });
 
 test("without any member, dials back off, however many requests wait", async (t) => {
@@ -147,7 +173,10 @@ test("an idle proxy sends no requests to members that push, and still leaves one
   await connect();
   await pass(30_000);
   const paths = [a, b].map(({ requests }) => requests.map(({ path }) => path));
-  assert.deepEqual(paths, [["/cluster", "/cluster?follow&heartbeat"], ["/cluster", "/cluster?follow"]]);
+  assert.deepEqual(paths, [
+    ["/cluster", "/cluster?follow&heartbeat"],
+    ["/cluster", "/cluster?follow"],
+  ]);
   a.silenceConnections();
   await pass(4_000);
   assert.equal((await call(put)).result, "b");
@@ -221,7 +250,10 @@ test("a write that the member resets is repeated only if it was refused", async 
   const { a, pass, call, connect } = setUp(t);
   await connect();
   a.callMs = 400;
-  for (const [code, expected] of [[ErrorCode.internalError, lostText], [ErrorCode.refusedStream, "a"]] as const) {
+  for (const [code, expected] of [
+    [ErrorCode.internalError, lostText],
+    [ErrorCode.refusedStream, "a"],
+  ] as const) {
     const response = call(put);
     await pass(50);
     a.requests.at(-1)!.stream.reset(code);
@@ -245,5 +277,8 @@ test("lanes have their own connections, and share one during the dial or if the 
   a.isDown = true;
   await call(renewal, heavy);
   const peers = a.requests.filter(({ path }) => path === put || path === renewal).map(({ stream }) => stream.peer);
-  assert.deepEqual(peers.map((peer) => peers.indexOf(peer)), [0, 0, 2, 3, 0]);
+  assert.deepEqual(
+    peers.map((peer) => peers.indexOf(peer)),
+    [0, 0, 2, 3, 0],
+  );
 });

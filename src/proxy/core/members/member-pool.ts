@@ -1,8 +1,8 @@
-import type { Member, UpstreamDeps } from "./member.ts";
 import { backoffMs, type CallLimit, closedError } from "../../../client/policy/index.ts";
 import { type Clock, createCondition, type Finding, type Timer } from "../../../platform/base/index.ts";
 import { upstreamLimits } from "../limits.ts";
 import { choose } from "./classify-health.ts";
+import type { Member, UpstreamDeps } from "./member.ts";
 import type { Lane, MemberLink } from "./member-link.ts";
 import type { ProbeResult } from "./probe.ts";
 import { Upstream } from "./upstream.ts";

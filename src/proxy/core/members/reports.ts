@@ -50,13 +50,13 @@ export function readReports(link: ProbedLink, { query, silenceMs, onLine }: Repo
       for (const line of lines) {
         const report = line === "" ? undefined : tryDecode(line);
         if (line !== "" && report === undefined) {
-end("unsupported");
-return;
-}
+          end("unsupported");
+          return;
+        }
         if (!onLine(report)) {
-end("ended");
-return;
-}
+          end("ended");
+          return;
+        }
       }
       if (rest.length > upstreamLimits.responseBytesMax) end("unsupported");
       else if (isLast) end("ended");

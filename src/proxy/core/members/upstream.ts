@@ -1,4 +1,3 @@
-import type { Member, UpstreamDeps } from "./member.ts";
 import {
   type CallLimit,
   ClientError,
@@ -11,6 +10,7 @@ import type { MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import { pushLimits } from "../../../wire/http/index.ts";
 import { upstreamLimits } from "../limits.ts";
 import { classifyHealth, type Health, type MemberReport } from "./classify-health.ts";
+import type { Member, UpstreamDeps } from "./member.ts";
 import { MemberDialer } from "./member-dialer.ts";
 import type { MemberLink } from "./member-link.ts";
 import { type ProbeResult, probeState } from "./probe.ts";

@@ -334,12 +334,12 @@ class ClientWatches implements WatcherClient {
     const isFromLearner = message === etcdErrors.NotSupportedForLearner.message;
     this.#own = undefined;
     if (kind === "no memory" || this.#listRunning().some(({ isPositionKnown }) => !isPositionKnown)) {
-this.#interrupt(message);
-return;
-}
+      this.#interrupt(message);
+      return;
+    }
     if (code !== StatusCode.unavailable && code !== StatusCode.cancelled && !isFromLearner) {
-this.#call.fail(new StatusError(code, message));
-return;
+      this.#call.fail(new StatusError(code, message));
+      return;
     }
     const hasAlternative = kind !== "status" || pool.leave(this.#caller.session, upstream);
     const mayRetry = ++this.#failures < upstreamLimits.attemptsMax && hasAlternative;

@@ -120,9 +120,9 @@ export class MemberWatches<Owner> {
   #onMessage(message: Buffer): void {
     const events = readEvents(message);
     if (events === undefined) {
-this.#onControl(WatchResponse.decode(message));
-return;
-}
+      this.#onControl(WatchResponse.decode(message));
+      return;
+    }
     this.stream.link.monitor.noteProgress();
     const watch = this.#byId.get(events.watchId);
     if (watch === undefined) return;

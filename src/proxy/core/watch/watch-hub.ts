@@ -5,8 +5,8 @@ import { type MemoryBudget, type MonotonicMs, Queue, type Timer } from "../../..
 import type { HeaderPair } from "../../../wire/http2/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { streamLimits, upstreamLimits } from "../limits.ts";
-import type { MemberLink } from "../members/member-link.ts";
 import type { Member } from "../members/member.ts";
+import type { MemberLink } from "../members/member-link.ts";
 import { MemberWatches, type WatchLayer } from "./member-watches.ts";
 import type { Events } from "./watch-messages.ts";
 import type { Hub, Watcher, WatchGroup } from "./watcher.ts";

@@ -1,8 +1,8 @@
+import type { HeaderPair } from "../../../wire/http2/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { streamLimits } from "../limits.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberLink } from "../members/member-link.ts";
-import type { HeaderPair } from "../../../wire/http2/index.ts";
 import { type Events, encodeResponse } from "./watch-messages.ts";
 
 const { WatchCreateRequest } = etcdserverpb;

@@ -13,9 +13,9 @@ import {
 import {
   chooseLane,
   lostText,
+  type Member,
   type MemberLink,
   takesSingleRequest,
-  type Member,
   upstreamLimits,
 } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
@@ -153,9 +153,9 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
     const lane = chooseLane(this.client.memory);
     const ready = this.#attempts === 0 ? pool.upstreamFor(session)?.dialer.link(lane) : undefined;
     if (ready !== undefined) {
-this.#send(ready, request.headers(ready.connection.peer.isEncrypted));
-return;
-}
+      this.#send(ready, request.headers(ready.connection.peer.isEncrypted));
+      return;
+    }
     const leftMs = (): number => this.#startMs + (request.timeoutMs ?? Number.POSITIVE_INFINITY) - clock.monotonicMs();
     const waitMs = Math.max(0, Math.min(upstreamLimits.memberWaitMs, leftMs()));
     this.#stopWaiting = pool.acquire({ session, lane, waitMs }, (link) => {

@@ -124,7 +124,8 @@ for (const code of ["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH"]) {
     let writes = 0;
     const port = await serve(t, () => {
       writes++;
-      for (const socket of Object.values(agent.sockets).flat()) socket!.destroy(Object.assign(new Error(code), { code }));
+      for (const socket of Object.values(agent.sockets).flat())
+        socket!.destroy(Object.assign(new Error(code), { code }));
     });
     assert.match(await exchange(port, put), /^HTTP\/1.1 502/);
     assert.equal(writes, 1);

@@ -11,10 +11,10 @@ import { parseUrlAddress } from "../../../platform/address/index.ts";
 import type { Reservation } from "../../../platform/base/index.ts";
 import {
   type ClientSession,
+  type Member,
   type MemberLink,
   type MemberPool,
   type ProxiedMethod,
-  type Member,
   upstreamLimits,
 } from "../../core/index.ts";
 import { httpLimits } from "../limits.ts";

@@ -15,6 +15,7 @@ export async function reportCluster(member: Member, conditions: readonly Finding
     isLearner: member.status.isLearner,
     impairment: rateImpairment(conditions),
     alarms: [...new Set(member.alarms.replicated().map(({ alarm }) => nameOfAlarm(alarm)))],
+    compactRevision: Math.max(0, member.status.compactRevision),
     committed: raft.committedIndex,
     applied: raft.appliedIndex,
     revision: member.header().revision,

@@ -26,7 +26,7 @@ interface MemberStatusDeps {
   /** The version of etcd that the appliance implements, such as `3.7.4`. */
   readonly ownVersion: string;
   readonly cluster: Cluster;
-  readonly state: Pick<LiveState, "backend">;
+  readonly state: Pick<LiveState, "backend" | "store">;
   readonly peers: Pick<Peers, "activeSinceMs" | "findFailure">;
   readonly leadership: Pick<Leadership, "slowness">;
   readonly disk: Pick<DiskState, "trouble">;
@@ -40,6 +40,10 @@ export class MemberStatus {
 
   constructor(deps: MemberStatusDeps) {
     this.#deps = deps;
+  }
+
+  get compactRevision(): number {
+    return this.#deps.state.store.compactRevision;
   }
 
   get isLearner(): boolean {
