@@ -18,7 +18,8 @@ const listUrls = (json: string): string[] =>
 async function ctl({ url }: ProxyProcess, command: string): Promise<string> {
   const [file, ...first] = ownCommand("etcdctl");
   const { exit, stdout, stderr } = await runCommand(file!, [...first, "--endpoints", url, ...command.split(" ")]);
-  assert.equal(exit, 0, stderr);
+  // Doctor has findings for any test cluster.
+  if (!command.startsWith("doctor")) assert.equal(exit, 0, stderr);
   return stdout;
 }
 
@@ -46,7 +47,7 @@ test("a proxy that advertises itself", async (t) => {
   });
 
   await t.test("shows the real members to administrative commands", async () => {
-    for (const command of ["endpoint status --cluster", "cluster status -w json"]) {
+    for (const command of ["endpoint status --cluster", "doctor --cluster -w json"]) {
       const output = await ctl(proxy, command);
       for (const real of realUrls) assert.ok(output.includes(real), output);
     }

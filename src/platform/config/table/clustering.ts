@@ -22,7 +22,7 @@ export const clusteringSettings = {
     default: "http://localhost:2379",
     emptyIsDefault: true,
     group: "clustering",
-    help: "Client URLs to advertise; required when listen-client-urls is set",
+    help: "Client URLs to advertise; a member needs them with listen-client-urls, and a proxy lists them as members",
   }),
   initialCluster: setting({
     flag: "initial-cluster",
