@@ -176,6 +176,7 @@ test("an upstream member responds to this member's queries", async (t) => {
     return told.cluster === cluster && told;
   });
   assert.deepEqual(version, { server: upstreamVersion(), cluster, isFlexible: false });
+  assert.equal(await queries.renewLeases(upstream, [leaseId]), undefined);
   assert.equal(await queries.renewLease(upstream, leaseId), 60n);
   const lease = await queries.leaseTimeToLive(upstream, { leaseId, keys: true });
   assert.deepEqual([lease.grantedTtl, lease.keys.map(String)], [60n, ["leased"]]);

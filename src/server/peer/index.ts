@@ -1,4 +1,5 @@
 export { exchange, type PeerDialer, type PeerRoutes, peerDialer } from "./http/client.ts";
+export { renewalBatchesMax, renewalsPerBatchMax } from "./limits.ts";
 export type * from "./port.ts";
 export type { PeerMetrics, PeerProbe, ProbeListener } from "./port.ts";
 export { createRepairingServer, fetchDataPosition, fetchDataReport } from "./queries/data-report.ts";

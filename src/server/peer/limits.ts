@@ -109,7 +109,11 @@ export const dataHashTimeoutMs = 300_000;
 export const versionTimeoutMs = 2_000;
 /** Connections to one address of a member for plain requests and POST /raft. */
 export const connectionsPerAddressMax = 8;
-/** Lease renewals get more connections per address, because each waits for a heartbeat round at the leader. */
+/** Batches of lease renewals in flight to the leader. With several, a lost packet does not delay all renewals. */
+export const renewalBatchesMax = 4;
+/** A request and its response take 8 bytes for each renewal. */
+export const renewalsPerBatchMax = 1_024;
+/** Renewals outside a batch get more connections, because each waits for a heartbeat round at the leader. */
 export const renewalConnectionsMax = 64;
 /**
  * Idle pooled connections are closed after this time. It is below etcd's ConnReadTimeout, so that etcd does not close a

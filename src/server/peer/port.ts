@@ -52,6 +52,9 @@ export interface StoreCopy {
   close(): void;
 }
 
+/** A renewed lease's TTL in seconds, 0 if it does not exist, or undefined if it needs a request of its own. */
+export type BatchedTtl = bigint | undefined;
+
 /**
  * Queries to one member, over its peer URLs. All reject with an Error that names the member, or with the member's
  * EtcdError.
@@ -60,6 +63,8 @@ export interface PeerQueries {
   version(id: bigint): Promise<PeerVersions>;
   /** Renews a lease on the leader; returns its TTL in seconds. */
   renewLease(id: bigint, leaseId: bigint, signal?: AbortSignal): Promise<bigint>;
+  /** Returns undefined if the leader runs upstream etcd or a release before 1.2. */
+  renewLeases(id: bigint, leaseIds: readonly bigint[], signal?: AbortSignal): Promise<BatchedTtl[] | undefined>;
   leaseTimeToLive(
     id: bigint,
     lease: { readonly leaseId: bigint; readonly keys: boolean },
@@ -209,6 +214,8 @@ export interface PeerHandler {
   /** `unknown` while the cluster has no version. */
   storageVersion(): string;
   renewLease(leaseId: bigint): Promise<bigint>;
+  /** If the method is absent, the endpoint responds with 404. */
+  renewLeases?(leaseIds: readonly bigint[]): Promise<BatchedTtl[]>;
   leaseTimeToLive(lease: { readonly leaseId: bigint; readonly keys: boolean }): Promise<PeerLease>;
   /** Returns the member list, as JSON, after the promotion. Without a caller, the request is anonymous. */
   promote(learnerId: bigint, caller?: PeerCaller): Promise<string>;

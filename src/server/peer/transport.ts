@@ -46,11 +46,13 @@ import {
   serveMembers,
   servePromotion,
   serveProxies,
+  serveRenewalBatch,
   serveState,
   serveVersion,
   statePath,
 } from "./queries/endpoints.ts";
 import { createQueries, Prober } from "./queries/queries.ts";
+import { renewalBatchPath } from "./queries/renewal-batch.ts";
 import { serveSharedCa, sharedCaPath } from "./queries/shared-ca.ts";
 import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";
 import { serveStore, storePath } from "./snapshots/store-recovery.ts";
@@ -365,6 +367,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
     ["/downgrade/enabled", (request, response) => serveDowngradeEnabled(options, request, response)],
     [proxyContactsPath, (request, response) => serveProxies(options, request, response)],
+    [renewalBatchPath, (request, response) => serveRenewalBatch(options, request, response)],
     [statePath, (request, response) => serveState(options, request, response)],
     [dataReportPath, (request, response) => serveDataReport(options, request, response)],
     [sharedCaPath, (request, response) => serveSharedCa(options, request, response)],

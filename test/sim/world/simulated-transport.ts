@@ -46,6 +46,11 @@ export class SimulatedTransport implements PeerTransport {
         this.#ask(id, (other) => other.renewLease(leaseId)),
         signal,
       ),
+    renewLeases: (id, leaseIds, signal) =>
+      unlessAborted(
+        this.#ask(id, async (other) => other.renewLeases?.(leaseIds)),
+        signal,
+      ),
     leaseTimeToLive: (id, lease, signal) =>
       unlessAborted(
         this.#ask(id, (other) => other.leaseTimeToLive(lease)),

@@ -83,6 +83,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
     leaderClient: new LeaderClient({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
     queries: {
       renewLease: (id, lease) => ask(id, lease) as Promise<bigint>,
+      renewLeases: async () => undefined,
       leaseTimeToLive: (id, { leaseId }) => ask(id, leaseId) as Promise<PeerLease>,
     },
     appliedWait,
@@ -255,4 +256,29 @@ test("a renewal's response reflects the grants and revocations that the leader a
     });
     assert.equal(await leases.renew(5n), ttl);
   }
+});
+
+test("a batch does not wait for a revocation, a checkpoint or an unapplied grant", async () => {
+  for (const [renewal, committedIndex, ttl] of [
+    [renewed, 0, 60n],
+    [{ kind: "not-found" }, 0, 0n],
+    [{ kind: "not-found" }, 1, undefined],
+    [{ kind: "expired" }, 0, undefined],
+    [{ ...renewed, forgetCheckpoint: true }, 0, undefined],
+  ] as const) {
+    const { leases, renewals } = startLeases({ committedIndex });
+    renewals.push(renewal);
+    assert.deepEqual(await leases.renewBatchForPeer([5n]), [ttl]);
+  }
+});
+
+test("a batch takes one confirmation, and fails if the term changes during it", async () => {
+  const { leases, renewals, readings, raft } = startLeases();
+  renewals.push(renewed, renewed);
+  readings.push(
+    () => {},
+    () => raft.term++,
+  );
+  assert.deepEqual(await leases.renewBatchForPeer([5n, 6n]), [60n, 60n]);
+  await assert.rejects(leases.renewBatchForPeer([5n, 6n]), { kind: "NotLeader" });
 });

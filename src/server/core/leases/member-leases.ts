@@ -1,9 +1,9 @@
-import { type Clock, EtcdError, etcdError, SharedRuns, Slicer } from "../../../platform/base/index.ts";
+import { type Clock, etcdError, Slicer } from "../../../platform/base/index.ts";
 import type { LeaseGranted, ReplicatedState, RequestKind, ResultOf } from "../../../store/apply/index.ts";
 import { anonymous, type Identity } from "../../../store/auth/index.ts";
 import type { Checkpoint, LeaseDeadline, Lessor } from "../../../store/lease/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import type { PeerLease, PeerQueries } from "../../peer/index.ts";
+import type { BatchedTtl, PeerLease, PeerQueries } from "../../peer/index.ts";
 import type { LeaderClient } from "../consensus/leader-client.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
@@ -12,6 +12,7 @@ import { sortInSlices } from "../kv/sort-in-slices.ts";
 import { sessionLeaseTtlSeconds } from "../options/limits.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import { type CommittedLog, PendingRevocations } from "./pending-revocations.ts";
+import { RenewalForwarder } from "./renewal-forwarder.ts";
 
 const { LeaseCheckpoint, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest } = etcdserverpb;
 
@@ -35,7 +36,7 @@ interface LeaseDeps {
   readonly barrier: ReadBarrier;
   readonly ids: RequestIds;
   readonly leaderClient: LeaderClient;
-  readonly queries: Pick<PeerQueries, "renewLease" | "leaseTimeToLive">;
+  readonly queries: Pick<PeerQueries, "renewLease" | "renewLeases" | "leaseTimeToLive">;
   readonly appliedWait: AppliedWait;
   readonly raft: { readonly committedIndex: number; readonly term: number; readonly isLeader: boolean };
   readonly log: CommittedLog;
@@ -53,11 +54,7 @@ interface LeaseDeps {
 export class MemberLeases {
   readonly #deps: LeaseDeps;
   readonly #revocations: PendingRevocations;
-  /**
-   * Forwarded renewals, keyed by leader and lease. Clients that renew the same lease share a request, so that they
-   * occupy only one connection to the leader.
-   */
-  readonly #forwarded = new SharedRuns<string, bigint>();
+  #forwarding: { readonly replaced: AbortSignal; readonly forwarder: RenewalForwarder } | undefined;
 
   constructor(deps: LeaseDeps) {
     this.#deps = deps;
@@ -143,15 +140,45 @@ export class MemberLeases {
    * waits for its revocation.
    */
   async renew(id: bigint, identity: Identity = anonymous): Promise<bigint> {
-    const { leaderClient, queries, state } = this.#deps;
+    const { leaderClient, state } = this.#deps;
     state.auth.check(identity, { to: "enter" });
     state.auth.check(identity, { to: "write all", keys: state.lessor.keysOf(id) });
     return leaderClient.call({
       what: "renewal of a lease",
       runLocally: () => this.#renewHere(id),
-      forwardTo: (member, replaced) =>
-        this.#forwarded.run(`${member} ${id}`, () => queries.renewLease(member, id, replaced)).catch(zeroIfGone),
+      forwardTo: (member, replaced) => this.#forwarderTo(member, replaced).renew(id),
       isFinal: () => false,
+    });
+  }
+
+  #forwarderTo(leader: bigint, replaced: AbortSignal): RenewalForwarder {
+    const { clock, queries } = this.#deps;
+    if (this.#forwarding?.replaced !== replaced) {
+      this.#forwarding = { replaced, forwarder: new RenewalForwarder({ clock, queries, leader, replaced }) };
+    }
+    return this.#forwarding.forwarder;
+  }
+
+  /**
+   * Renewals for another member, by the steps of `#renewHere` with one confirmation. A lease that has to wait for the
+   * log gets no TTL, so that it does not delay the others.
+   * @throws {EtcdError} NotLeader, Timeout
+   */
+  async renewBatchForPeer(ids: readonly bigint[]): Promise<BatchedTtl[]> {
+    const { state, raft, barrier } = this.#deps;
+    const { lessor } = state;
+    const { term } = raft;
+    if (!lessor.isPrimary) throw etcdError("NotLeader");
+    for (const id of ids) lessor.renew(id);
+    const index = await barrier.confirm();
+    if (!this.#stillLeads(lessor, term)) throw etcdError("NotLeader");
+    return ids.map((id) => {
+      if (this.#needsApply(id, index)) return undefined;
+      const renewal = lessor.renew(id);
+      if (renewal.kind === "not-found") return 0n;
+      if (renewal.kind !== "renewed" || renewal.forgetCheckpoint) return undefined;
+      this.#countRenewal(renewal.ttl);
+      return renewal.ttl;
     });
   }
 
@@ -166,7 +193,7 @@ export class MemberLeases {
   async #renewHere(id: bigint): Promise<bigint | undefined> {
     const { state } = this.#deps;
     for (;;) {
-      const { lessor, metrics } = state;
+      const { lessor } = state;
       // The first renewal keeps the lease from expiring while this member confirms that it leads.
       if (lessor.renew(id).kind === "not-primary" || !(await this.#isConfirmed(lessor, id))) return undefined;
       // Only the second one decides the response. By now this member has applied every grant and revocation of the
@@ -174,8 +201,7 @@ export class MemberLeases {
       const renewal = lessor.renew(id);
       switch (renewal.kind) {
         case "renewed":
-          metrics.etcd_debugging_lease_renewed_total.inc();
-          metrics.etcd_debugging_lease_ttl_total.observe(Number(renewal.ttl));
+          this.#countRenewal(renewal.ttl);
           if (renewal.forgetCheckpoint) await this.checkpoint([{ id, remainingTtl: 0n }]);
           return renewal.ttl;
         case "not-found":
@@ -196,14 +222,33 @@ export class MemberLeases {
    * The check waits for unapplied entries only if they may affect this lease, so slow entries do not let leases expire.
    */
   async #isConfirmed(lessor: Lessor, id: bigint): Promise<boolean> {
-    const { raft, log, barrier, state } = this.#deps;
+    const { raft, barrier } = this.#deps;
     const { term } = raft;
     const index = await barrier.confirm();
-    // Check raft's role, because the lessor is demoted slightly later. `confirm` also succeeds on a follower, whose log
-    // may not contain the returned index yet.
-    if (raft.term !== term || !raft.isLeader) return false;
-    if (log.appliedIndex < index && (!lessor.has(id) || this.#revocations.mayRevoke(id, index))) await barrier.wait();
-    return raft.term === term && state.lessor === lessor && lessor.isPrimary;
+    if (!this.#stillLeads(lessor, term)) return false;
+    if (this.#needsApply(id, index)) await barrier.wait();
+    return this.#stillLeads(lessor, term);
+  }
+
+  /**
+   * Checks raft's role too, because the lessor is demoted slightly later. `confirm` also succeeds on a follower, whose
+   * log may not contain the returned index yet.
+   */
+  #stillLeads(lessor: Lessor, term: number): boolean {
+    const { raft, state } = this.#deps;
+    return raft.term === term && raft.isLeader && state.lessor === lessor && lessor.isPrimary;
+  }
+
+  /** Whether an unapplied entry up to `index` may grant or revoke the lease. */
+  #needsApply(id: bigint, index: number): boolean {
+    const { log, state } = this.#deps;
+    return log.appliedIndex < index && (!state.lessor.has(id) || this.#revocations.mayRevoke(id, index));
+  }
+
+  #countRenewal(ttl: bigint): void {
+    const { metrics } = this.#deps.state;
+    metrics.etcd_debugging_lease_renewed_total.inc();
+    metrics.etcd_debugging_lease_ttl_total.observe(Number(ttl));
   }
 
   /** Gets the remaining TTL from the leader. The leader first applies its log, so it finds a lease just granted. */
@@ -265,9 +310,4 @@ export class MemberLeases {
     const isThere = await appliedWait.reach(raft.committedIndex, applyWaitMs);
     if (!isThere) throw etcdError("Timeout");
   }
-}
-
-function zeroIfGone(error: unknown): bigint {
-  if (error instanceof EtcdError && error.kind === "LeaseNotFound") return 0n;
-  throw error;
 }

@@ -23,6 +23,7 @@ export function peerServices({ member, cluster, reportData, reportPosition }: Pe
     downgradeEnabled: () => member().downgrades.isAhead(),
     storageVersion: () => member().status.storageVersion ?? "unknown",
     renewLease: (leaseId) => member().leases.renewForPeer(leaseId),
+    renewLeases: (leaseIds) => member().leases.renewBatchForPeer(leaseIds),
     leaseTimeToLive: (lease) => member().leases.timeToLiveForPeer(lease),
     promote: async (learnerId, caller = { isMember: false, token: undefined }) => {
       const { users } = member();

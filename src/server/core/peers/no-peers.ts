@@ -10,7 +10,14 @@ export function noPeers(): PeerTransport {
     removeMember: () => undefined,
     activeSinceMs: () => undefined,
     findStoreKind: () => "upstream",
-    queries: { version: nobody, renewLease: nobody, leaseTimeToLive: nobody, promote: nobody, hashKv: nobody },
+    queries: {
+      version: nobody,
+      renewLease: nobody,
+      renewLeases: nobody,
+      leaseTimeToLive: nobody,
+      promote: nobody,
+      hashKv: nobody,
+    },
     stop: async () => undefined,
   };
 }

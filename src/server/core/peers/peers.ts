@@ -18,6 +18,7 @@ export type PeerServices = Pick<
   | "storageVersion"
   | "downgradeEnabled"
   | "renewLease"
+  | "renewLeases"
   | "leaseTimeToLive"
   | "promote"
   | "hashKv"

@@ -57,6 +57,7 @@ function startCare(options: Partial<MemberOptions> = {}) {
       version: async () => ({ server: "3.5.17", cluster: "3.5.0", isFlexible: false }),
       hashKv: async () => peer,
       renewLease: unused,
+      renewLeases: unused,
       leaseTimeToLive: unused,
       promote: unused,
     },

@@ -18,10 +18,10 @@ import {
   renewalConnectionsMax,
 } from "../limits.ts";
 
-type PeerPool = "queries" | "renewals" | "none";
+type PeerPool = "queries" | "renewals" | "renewalBatches" | "none";
 
 /**
- * Opens an HTTP request to a member. `pool` selects the connection pool. Lease renewals have their own pool, so that
+ * Opens an HTTP request to a member. `pool` selects the connection pool. Lease renewals have their own pools, so that
  * slow queries cannot delay them.
  * @throws {Error} If it does not support the URL's scheme.
  */
@@ -52,6 +52,7 @@ export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; cl
   const pools = {
     queries: open({ ...pooling, maxSockets: connectionsPerAddressMax }),
     renewals: open({ ...pooling, maxSockets: renewalConnectionsMax }),
+    renewalBatches: open(pooling),
     none: open({}),
   };
   const dial: PeerDialer = (url, { pool, ...options }) => {

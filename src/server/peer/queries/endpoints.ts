@@ -13,10 +13,11 @@ import {
 import { identifyCaller } from "../http/caller.ts";
 import { clusterIdHeader } from "../http/identity.ts";
 import { notFound, RequestError, readBody, requireMethod, respond, respondJson } from "../http/server.ts";
-import { queryRequestBytesMax } from "../limits.ts";
+import { queryRequestBytesMax, renewalsPerBatchMax } from "../limits.ts";
 import type { RaftEndpointOptions } from "../messages/endpoints.ts";
 import type { PeerLease } from "../port.ts";
 import { leaseResponseTag, queryTexts } from "./queries.ts";
+import { decodeInt64s, encodeInt64s } from "./renewal-batch.ts";
 
 type Options = Pick<RaftEndpointOptions, "own" | "handler" | "directory" | "clock" | "bodies">;
 
@@ -141,6 +142,16 @@ export async function serveLeaseRenewal(
   const renewed = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ id, ttl }));
   respond(response, protobufType, renewed);
 }
+
+/** `POST /appliance/leases` */
+export const serveRenewalBatch: Endpoint = async ({ handler, clock, bodies }, request, response) => {
+  requireMethod(request, response, "POST");
+  const body = await readBody(request, { clock, bodies, bytesMax: 8 * renewalsPerBatchMax });
+  if (body.length % 8 !== 0) throw new RequestError(400, "error unmarshalling request");
+  const ttls = await callHandler({}, () => handler.renewLeases?.(decodeInt64s(body)));
+  if (ttls === undefined) throw notFound();
+  respond(response, "application/octet-stream", encodeInt64s(ttls.map((ttl) => ttl ?? -1n)));
+};
 
 const leaseFailures: FailureTable = {
   LeaseNotFound: { status: 404, message: queryTexts.leaseNotFound },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type EtcdErrorKind, etcdError } from "../../../platform/base/index.ts";
 import { peerDialer } from "../http/client.ts";
-import { connectionsPerAddressMax, renewalConnectionsMax } from "../limits.ts";
+import { connectionsPerAddressMax, renewalConnectionsMax, renewalsPerBatchMax } from "../limits.ts";
 import type { PeerHandler } from "../port.ts";
 import { listen, TestPeer, until } from "../testing/test-peer.ts";
 import { fetchMembers, fetchVersion } from "./queries.ts";
@@ -182,4 +182,18 @@ test("renewals can be cancelled, also while they wait for a connection", async (
   replaced.abort();
   await Promise.all(renewals);
   await assert.rejects(queries.renewLease(2n, 1n, replaced.signal), /aborted/);
+});
+
+test("a batch of renewals has a TTL for each lease, and a limited size", async (t) => {
+  const { two, queries } = await asking(t, { renewLeases: async (ids) => [-ids[0]!, 0n, undefined] });
+  assert.deepEqual(await queries.renewLeases(2n, [-3n, 1n, 2n]), [3n, 0n, undefined]);
+  await assert.rejects(queries.renewLeases(2n, [1n, 2n]), /expected 2 TTLs/);
+  await assert.rejects(queries.renewLeases(2n, Array(renewalsPerBatchMax + 1).fill(1n)), /with 413/);
+  await assert.rejects(queries.renewLeases(2n, [1n], AbortSignal.abort()), /aborted/);
+  assert.equal((await fetch(`${two.url}/appliance/leases`, { method: "POST", body: "odd" })).status, 400);
+});
+
+test("a member without batches of renewals is recognized", async (t) => {
+  const { queries } = await asking(t, {});
+  assert.equal(await queries.renewLeases(2n, [1n]), undefined);
 });

@@ -23,8 +23,15 @@ import {
 import { clusterIdHeader, type PeerIdentity, readHeader, requestHeaders } from "../http/identity.ts";
 import { hashTimeoutMs, probeIntervalMs, promotionTimeoutMs, versionTimeoutMs } from "../limits.ts";
 import type { PeerHash, PeerLease, PeerMetrics, PeerProbe, PeerQueries, PeerVersions, ProbeListener } from "../port.ts";
+import { decodeInt64s, encodeInt64s, renewalBatchPath } from "./renewal-batch.ts";
 
 type ToMember = Omit<ProberOptions, "metrics">;
+
+interface MemberQuery extends Partial<QueryOptions> {
+  readonly path: string;
+  /** Whether 404 is a valid response, because not all versions have the endpoint. */
+  readonly isOptional?: boolean;
+}
 
 const protobuf = { "Content-Type": "application/protobuf" };
 const json = { "Content-Type": "application/json" };
@@ -35,8 +42,7 @@ export const leaseResponseTag = 0x0a;
 const noLease: PeerLease = { ttl: -1n, grantedTtl: 0n, keys: [] };
 
 export function createQueries(toMember: ToMember): PeerQueries {
-  const query = (id: bigint, options: Partial<QueryOptions> & { readonly path: string }) =>
-    queryMember(toMember, id, options);
+  const query = (id: bigint, options: MemberQuery) => queryMember(toMember, id, options);
   return {
     async version(id) {
       const response = await query(id, { path: "/version", timeoutMs: versionTimeoutMs });
@@ -50,6 +56,16 @@ export function createQueries(toMember: ToMember): PeerQueries {
         const renewed = LeaseKeepAliveResponse.decode(response);
         if (renewed.id !== leaseId) throw new Error("lease: renew id mismatch");
         return renewed.ttl;
+      });
+    },
+    async renewLeases(id, leaseIds, signal) {
+      const body = encodeInt64s(leaseIds);
+      const sent = { path: renewalBatchPath, method: "POST", body, signal, pool: "renewalBatches" } as const;
+      const response = await query(id, { ...sent, isOptional: true });
+      if (response.status === 404) return undefined;
+      return readResponse(formatPeerId(id), response, (ttls) => {
+        if (ttls.length !== body.length) throw new Error(`expected ${leaseIds.length} TTLs`);
+        return decodeInt64s(ttls).map((ttl) => (ttl < 0n ? undefined : ttl));
       });
     },
     async leaseTimeToLive(id, { leaseId, keys }, signal) {
@@ -88,13 +104,13 @@ function formatPeerId(id: bigint): string {
 async function queryMember(
   { own, urlsOf, ...deps }: ToMember,
   id: bigint,
-  options: Partial<QueryOptions> & { readonly path: string },
+  options: MemberQuery,
 ): Promise<PeerResponse> {
   const urls = urlsOf(id)?.pickedFirst ?? [];
   const headers = { ...requestHeaders(own), ...options.headers };
   const name = formatPeerId(id);
   const response = await queryAny(deps, urls, { ...options, headers, name });
-  if (response.status === 200) return response;
+  if (response.status === 200 || (response.status === 404 && options.isOptional)) return response;
   const text = response.body.toString("utf8").trim();
   throw (
     errorFromText(text) ??

@@ -153,6 +153,7 @@ export const peerPaths = [
   "/members/promote",
   "/leases",
   "/leases/internal",
+  "/appliance/leases",
   "/downgrade/enabled",
   "/raft",
   "/raft/probing",
