@@ -12,17 +12,20 @@ import type {
   WatchEventRecord,
   WatchRecord,
 } from "../support/history/records.ts";
-import type { Command, DrivenClient, Driver, Reply } from "./driver.ts";
+import type { Command, DrivenClient, Reply } from "./driver.ts";
 
-const leasesHeld = 20;
 const ttlSeconds = 10;
-const pauseMs = 250;
-/** All applications write the same few keys. Together they nearly fill a link of 1 Mbit/s. */
+/** The applications with the same load write and watch the same few keys. */
 const sharedKeys = 3;
-const valueBytes = 1_000;
+/** Together, all applications nearly fill a link of 1 Mbit/s. */
+const loads = {
+  direct: { leasesHeld: 20, pauseMs: 250, valueBytes: 400 },
+  proxied: { leasesHeld: 5, pauseMs: 500, valueBytes: 0 },
+};
+export type Load = keyof typeof loads;
 
 /** The range of a prefix that ends with a slash. */
-function prefixRange(prefix: string): { key: string; end: string } {
+export function prefixRange(prefix: string): { key: string; end: string } {
   return { key: prefix, end: `${prefix.slice(0, -1)}0` };
 }
 
@@ -36,23 +39,27 @@ export class Application {
   readonly ended = new Map<"busy watch" | "quiet watch" | "lock" | "observer", string>();
   readonly leaders: { value: string; seenMs: number }[] = [];
   lockedMs: number | undefined;
+  /** Of the member that served the last put, if known. */
+  memberId: string | undefined;
+  readonly #load;
   readonly #busy: DrivenClient;
   readonly #idle: DrivenClient;
   readonly #events: Record<"busy" | "quiet", WatchEventRecord[]> = { busy: [], quiet: [] };
 
   /** The applications of one row share `prefix`. */
-  constructor(driver: Driver, { name, prefix }: { name: string; prefix: string }) {
+  constructor(createClient: () => DrivenClient, { name, prefix, load }: { name: string; prefix: string; load: Load }) {
+    this.#load = loads[load];
     this.name = name;
     const own = `${prefix}${name}/`;
     this.keys = {
-      busy: `${prefix}busy/`,
+      busy: `${prefix}${load}/`,
       quiet: `${own}quiet/`,
       leases: `${own}leases/`,
       lock: `${own}lock`,
       election: `${own}election`,
     };
-    this.#busy = driver.createClient();
-    this.#idle = driver.createClient();
+    this.#busy = createClient();
+    this.#idle = createClient();
   }
 
   /** Connects, and starts to wait. The lock must have an owner, and the election a leader. */
@@ -76,7 +83,7 @@ export class Application {
   }
 
   async holdLeases(): Promise<void> {
-    for (let number = 0; number < leasesHeld; number++) {
+    for (let number = 0; number < this.#load.leasesHeld; number++) {
       const key = `${this.keys.leases}${number}`;
       const reply = await this.#idle(
         { op: "lease", key, ttlSeconds },
@@ -91,13 +98,13 @@ export class Application {
     const repeat = async (create: (number: number) => PutRequest | RangeRequest) => {
       for (let number = 0; !until.aborted; number++) {
         await this.#call(create(number));
-        await sleep(pauseMs);
+        await sleep(this.#load.pauseMs);
       }
     };
     const { busy } = this.keys;
     await Promise.all([
       repeat((number) => {
-        const value = `${busy} ${this.name} ${number}`.padEnd(valueBytes);
+        const value = `${busy} ${this.name} ${number}`.padEnd(this.#load.valueBytes);
         return { kind: "put", key: `${busy}${number % sharedKeys}`, value, lease: 0n };
       }),
       repeat(() => ({ kind: "range", ...prefixRange(busy), revision: 0, serializable: false })),
@@ -157,7 +164,9 @@ export class Application {
     const { key } = request;
     const command: Command = request.kind === "put" ? { op: "put", key, value: request.value } : { op: "range", key };
     const invokedMs = performance.now();
-    const outcome = toOutcome(await this.#busy(command));
+    const reply = await this.#busy(command);
+    this.memberId = reply.memberId ?? this.memberId;
+    const outcome = toOutcome(reply);
     this.operations.push({ client: this.name, request, invokedMs, returnedMs: performance.now(), outcome });
   }
 }

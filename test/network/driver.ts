@@ -26,6 +26,8 @@ export interface Reply {
   /** The library promises that the failed call has changed nothing. */
   readonly isRefused?: boolean;
   readonly revision?: number;
+  /** The decimal ID of the member that served a put, if the library reveals it. */
+  readonly memberId?: string;
   readonly key?: string;
   readonly value?: string;
   readonly pairs?: readonly Omit<Pair, "lease">[];

@@ -11,19 +11,13 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { requireUpstream } from "../support/upstream.ts";
 import { faults } from "./faults.ts";
 import { type ApplicationReport, type RowOptions, runRow } from "./row.ts";
-import { type Site, startSite } from "./site.ts";
+import { startSite } from "./site.ts";
 
 const selected = new RegExp(process.env.FAULTS ?? "");
 const stallMsMax = 5_000;
 
-/**
- * Runs the rows as subtests of `t`, which should allow a concurrency of 2: the two sites mostly wait. `openRoutes` is
- * called once for each site, and may start what the routes need, such as a proxy.
- */
-export async function runMatrix(
-  t: TestContext,
-  openRoutes: (t: TestContext, site: Site) => Promise<RowOptions["listRoutes"]>,
-): Promise<void> {
+/** Runs the rows as subtests of `t`, which should allow a concurrency of 2: the two sites mostly wait. */
+export async function runMatrix(t: TestContext): Promise<void> {
   if (!requireNamespaces(t) || requireUpstream(t, "go") === undefined) return;
   t.diagnostic(`TEST_SEED=${testSeed}`);
   const goDriver = join(await temporaryDirectory(t), "go-driver");
@@ -37,28 +31,28 @@ export async function runMatrix(
       .filter(({ name }) => selected.test(name));
     await t.test(users, { concurrency: 1, skip: rows.length === 0 }, async (t) => {
       const site = await startSite(t, { hasUsers, goDriver });
-      const listRoutes = await openRoutes(t, site);
-      for (const row of rows) await t.test(row.name, (t) => checkRow(t, { site, ...row, listRoutes }));
+      for (const row of rows) await t.test(row.name, (t) => checkRow(t, { site, ...row }));
     });
   };
   await Promise.all([runSite(false), runSite(true)]);
 }
 
-async function checkRow(t: TestContext, { site, ...row }: RowOptions & { site: Site }): Promise<void> {
+async function checkRow(t: TestContext, row: RowOptions): Promise<void> {
   try {
-    const reports = await runRow(site, row);
+    const reports = await runRow(t, row);
     t.diagnostic(formatReports(reports));
     if (!runsUpstream("appliance")) assert.deepEqual(reports.flatMap(listFailures), []);
   } catch (error) {
-    for (const { name, logTail } of site.cluster.members) t.diagnostic(`== ${name}\n${logTail}`);
+    for (const { name, logTail } of row.site.cluster.members) t.diagnostic(`== ${name}\n${logTail}`);
     throw error;
   }
 }
 
-/** The Go client keeps using a member that accepts its connection, so only its healthy routes have limits. */
+/** The Go client keeps using a member that accepts its connection, so it has no limits with all endpoints. */
 function listFailures({ library, route, stallsMs, lostLeases, ended, errors }: ApplicationReport): string[] {
-  if (library === "Go" && !route.isHealthy) return [];
-  const stalls = Object.entries(stallsMs).filter(([, ms]) => library === "Node" && ms > stallMsMax);
+  if (library === "Go" && route.kind === "affected") return [];
+  const hasStallLimit = library !== "Go" || route.kind !== "healthy";
+  const stalls = Object.entries(stallsMs).filter(([, ms]) => hasStallLimit && ms > stallMsMax);
   return [
     ...(lostLeases > 0 ? [`lost ${lostLeases} leases`] : []),
     ...ended,
@@ -69,7 +63,7 @@ function listFailures({ library, route, stallsMs, lostLeases, ended, errors }: A
 
 /** The longest stall, the lost leases and the ended operations, by library and kind of route. */
 function formatReports(reports: readonly ApplicationReport[]): string {
-  const groups = Map.groupBy(reports, ({ library, route }) => `${library} ${route.isHealthy ? "healthy" : "affected"}`);
+  const groups = Map.groupBy(reports, ({ library, route }) => `${library} ${route.kind}`);
   const cells = [...groups].map(([name, group]) => {
     const stallMs = Math.max(...group.flatMap(({ stallsMs }) => Object.values(stallsMs)));
     const lost = group.reduce((sum, { lostLeases }) => sum + lostLeases, 0);

@@ -1,5 +1,6 @@
 // One row of the matrix: starts and ages applications, runs them through a fault, and checks their history.
 import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
@@ -10,15 +11,18 @@ import { asCall, failureOf, type UnaryRequest } from "../support/cluster/recorde
 import { everything, WatchLog } from "../support/cluster/watch-log.ts";
 import { checkHistory } from "../support/history/check-history.ts";
 import type {
+  Change,
   KeySpaceRecord,
   OperationRecord,
   Outcome,
   PutRequest,
   RevisionRecord,
 } from "../support/history/records.ts";
-import { Application } from "./application.ts";
+import { Application, type Load } from "./application.ts";
 import type { Fault } from "./faults.ts";
-import { type Library, libraries, memberHosts, type Site, tokenTtlSeconds } from "./site.ts";
+import { listMemberRoutes, openProxyRoutes, type Route } from "./routes.ts";
+import { clientHost, type Library, memberHosts, type Site, servesV2, tokenTtlSeconds } from "./site.ts";
+import { V2Application } from "./v2-application.ts";
 
 const { Authenticate } = services["etcdserverpb.Auth"];
 const { Range } = services["etcdserverpb.KV"];
@@ -31,24 +35,22 @@ const attemptMs = 500;
 const catchUpMs = 90_000;
 const violationsShownMax = 5;
 
-/** How an application reaches the cluster. */
-interface Route {
-  readonly name: string;
-  readonly endpoints: readonly string[];
-  /** Whether the fault affects none of the endpoints. */
-  readonly isHealthy: boolean;
-}
-
 export interface RowOptions {
   /** Unique at its site. */
   readonly name: string;
   readonly fault: Fault;
   readonly role: "leader" | "follower";
-  listRoutes(at: Parameters<Fault>[1]): readonly Route[];
+  readonly site: Site;
+}
+
+interface Column {
+  readonly library: Library;
+  readonly route: Route;
+  readonly application: Application;
 }
 
 export interface ApplicationReport {
-  readonly library: Library;
+  readonly library: Library | "v2";
   readonly route: Route;
   readonly stallsMs: Readonly<Record<string, number>>;
   /** Those that expired, or that the library gave up. */
@@ -60,63 +62,95 @@ export interface ApplicationReport {
 }
 
 /** @throws {AssertionError} If a client saw what a correct cluster cannot show. */
-export async function runRow(site: Site, { name, fault, role, listRoutes }: RowOptions): Promise<ApplicationReport[]> {
+export async function runRow(t: TestContext, { site, name, fault, role }: RowOptions): Promise<ApplicationReport[]> {
   const { cluster, network } = site;
   const leader = await cluster.ready();
   const host = 1 + cluster.members.findIndex((member) => (member === leader) === (role === "leader"));
   const at = { host, peers: memberHosts.filter((other) => other !== host) };
-  const columns = libraries.flatMap((library) =>
-    listRoutes(at).map((route) => {
-      const names = { name: `${library} at ${route.name}`, prefix: `${name}/` };
-      return { library, route, application: new Application(site.drivers[library], names) };
-    }),
-  );
+  t.after(() => network.heal());
+  // Until their clients are connected, the proxies reach only the member that will fail.
+  await network.around(clientHost, { others: at.peers, firewall: { connections: "all", action: "reject" } });
+  const proxies = await openProxyRoutes(t, site, at);
+  const createColumns = (routes: readonly Route[], load: Load) =>
+    routes.flatMap((route) =>
+      route.libraries.map((library): Column => {
+        const options = { name: `${library} at ${route.name}`, prefix: `${name}/`, load };
+        return { library, route, application: new Application(() => site.createClient(library), options) };
+      }),
+    );
+  const proxied = createColumns(proxies, "proxied");
+  const direct = createColumns(listMemberRoutes(site, at), "direct");
+  const columns = [...direct, ...proxied];
   const applications = columns.map(({ application }) => application);
+  const v2 = servesV2 ? new V2Application(proxies[0]!.endpoints[0]!, name) : undefined;
   const scenario = new Scenario(site, { applications, healthy: cluster.members[at.peers[0]! - 1]! });
   const stop = new AbortController();
   try {
     await scenario.prepare();
-    await Promise.all(
-      columns.map(({ application, route }) => application.start({ endpoints: route.endpoints, ...site.security })),
-    );
+    await Promise.all([connect(proxied, { credentials: site.security.credentials }), v2?.start()]);
+    await network.heal();
+    await connect(direct, site.security);
     const start = await scenario.age();
     await cluster.moveLeader(leader);
     const startMs = performance.now();
-    const working = Promise.all(applications.map((application) => application.work(stop.signal)));
+    const working = Promise.all([...applications, v2].map((application) => application?.work(stop.signal)));
     await eventually("all applications work", async () =>
       applications.every(({ operations }) => operations.length > 2),
     );
+    const exposed = proxied.filter(({ application }) => application.memberId === `${cluster.members[host - 1]!.id}`);
     await fault(network, at);
     const [wakeMs] = await Promise.all([scenario.wake(), sleep(faultMs)]);
     await network.heal();
     // The member's return must not disturb the clients either.
     await cluster.leader();
-    const endMs = performance.now();
+    const times = { startMs, wakeMs, endMs: performance.now() };
     stop.abort();
     await working;
     const changes = (await scenario.check(start)).flatMap((revision) => revision.changes);
-    return columns.map(({ application, ...column }) => {
-      const { leases, lock } = application.keys;
-      // A new key of a lock means that its waiter has lost a lease.
-      const expired = changes
-        .filter(({ key, value }) => key.startsWith(value === undefined ? leases : lock))
-        .map(({ key }) => key);
-      return {
-        ...column,
-        stallsMs: application.measureStalls({ startMs, wakeMs, endMs }),
-        lostLeases: application.lostLeases.union(new Set(expired)).size,
-        ended: [...application.ended].map(([operation, error]) => `${operation}: ${error}`),
-        errors: [
-          ...new Set(application.operations.flatMap(({ outcome }) => (outcome.kind === "ok" ? [] : outcome.error))),
-        ],
-      };
-    });
+    for (const proxy of proxies) {
+      assert.ok(
+        exposed.some(({ route }) => route === proxy),
+        `${proxy.name} did not use the faulty member`,
+      );
+    }
+    const reports = columns.map((column) => ({
+      ...summarize(column, changes),
+      stallsMs: column.application.measureStalls(times),
+    }));
+    if (v2 === undefined) return reports;
+    await v2.check();
+    const results = { stallsMs: v2.measureStalls(times), lostLeases: 0, ended: [], errors: [...v2.errors] };
+    return [...reports, { library: "v2", route: proxies[0]!, ...results }];
   } finally {
     stop.abort();
+    v2?.close();
     await network.heal();
     await Promise.all(applications.map((application) => application.close()));
     site.unknownWrites.push(...scenario.operations.filter(({ outcome }) => outcome.kind === "unknown"));
   }
+}
+
+async function connect(columns: readonly Column[], security: Site["security"]): Promise<void> {
+  await Promise.all(
+    columns.map(({ application, route }) => application.start({ endpoints: route.endpoints, ...security })),
+  );
+}
+
+function summarize(
+  { application, ...column }: Column,
+  changes: readonly Change[],
+): Omit<ApplicationReport, "stallsMs"> {
+  const { leases, lock } = application.keys;
+  // A new key of a lock means that its waiter has lost a lease.
+  const expired = changes
+    .filter(({ key, value }) => key.startsWith(value === undefined ? leases : lock))
+    .map(({ key }) => key);
+  return {
+    ...column,
+    lostLeases: application.lostLeases.union(new Set(expired)).size,
+    ended: [...application.ended].map(([operation, error]) => `${operation}: ${error}`),
+    errors: [...new Set(application.operations.flatMap(({ outcome }) => (outcome.kind === "ok" ? [] : outcome.error)))],
+  };
 }
 
 function put(key: string, value: string): PutRequest {
@@ -186,7 +220,11 @@ class Scenario {
   async check(start: KeySpaceRecord): Promise<readonly RevisionRecord[]> {
     const { cluster, unknownWrites } = this.#site;
     const applications = this.#applications;
-    const lastRevision = await this.#insist((value) => put(`${applications[0]!.keys.busy}last`, value));
+    const prefixes = [...new Set(applications.map(({ keys }) => keys.busy))];
+    const lastRevision = await this.#insist((value) => {
+      const success = prefixes.map((prefix) => put(`${prefix}last`, value));
+      return { kind: "txn", compare: [], success, failure: [] };
+    });
     await eventually("the member has caught up", () => agreement(cluster.members), { withinMs: catchUpMs });
     await eventually("all events have arrived", async () => {
       const waiting = applications.flatMap((one) =>

@@ -4,31 +4,34 @@ import type { TestContext } from "node:test";
 import { TestCa } from "../../src/client/core/testing/certificates.ts";
 import { Client, type ClientOptions } from "../../src/client/library/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
-import type { MemberSpec } from "../support/cluster/member.ts";
+import { type MemberSpec, runsUpstream } from "../support/cluster/member.ts";
 import { clientPort, Network, peerPort } from "../support/cluster/network/network.ts";
 import type { ClientTls } from "../support/etcd-client.ts";
 import type { OperationRecord } from "../support/history/records.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { Driver } from "./driver.ts";
+import { type DrivenClient, Driver } from "./driver.ts";
+import { createGatewayClient } from "./gateway-driver.ts";
 
 export const memberHosts = [1, 2, 3] as const;
-const clientHost = 4;
+export const clientHost = 4;
 /** Shorter than the interval between renewals, which would otherwise keep a token valid. */
 export const tokenTtlSeconds = 2;
+/** Upstream has no v2 API since 3.6. */
+export const servesV2 = !runsUpstream("appliance");
 const credentials = { user: "app", password: "secret" };
 
-export const libraries = ["Node", "Go"] as const;
-export type Library = (typeof libraries)[number];
+export type Library = "Node" | "Go" | "JSON" | "websocket";
 
 export interface Site {
   readonly network: Network;
   readonly cluster: Cluster;
-  readonly drivers: Readonly<Record<Library, Driver>>;
+  readonly proxyTls: ClientTls | undefined;
   readonly security: Pick<ClientOptions, "tls" | "credentials">;
   /** Writes of earlier rows with an unknown outcome. A kernel may deliver them long after their client has closed. */
   readonly unknownWrites: OperationRecord[];
   /** Of the member on this host, through the switch. */
   clientUrl(host: number): string;
+  createClient(library: Library): DrivenClient;
 }
 
 /** A site with users also has TLS. The test is root by its certificate, and the clients log in with a password. */
@@ -50,6 +53,7 @@ export async function startSite(
         `--advertise-client-urls=${clientUrl(host)}`,
         `--listen-client-urls=${scheme}://0.0.0.0:${clientPort}`,
         `--listen-peer-urls=${scheme}://0.0.0.0:${peerPort}`,
+        ...(servesV2 ? ["--enable-v2"] : []),
       ],
       ...(certificates && { tls: certificates.root }),
     }),
@@ -68,10 +72,15 @@ export async function startSite(
   };
   for (const driver of Object.values(drivers)) cluster.beforeEnd(() => driver.kill());
   const security = certificates ? { tls: toTlsOptions(certificates.nobody), credentials } : {};
-  return { network, cluster, drivers, security, unknownWrites: [], clientUrl };
+  const createClient = (library: Library) =>
+    library === "Node" || library === "Go" ? drivers[library].createClient() : createGatewayClient(library);
+  return { network, cluster, security, proxyTls: certificates?.proxy, unknownWrites: [], clientUrl, createClient };
 }
 
-async function issueCertificates(t: TestContext, network: Network): Promise<Record<"root" | "nobody", ClientTls>> {
+async function issueCertificates(
+  t: TestContext,
+  network: Network,
+): Promise<Record<"root" | "nobody" | "proxy", ClientTls>> {
   const ca = new TestCa(await temporaryDirectory(t));
   await ca.writeCa();
   const hosts = memberHosts.map((host) => network.host(host));
@@ -80,7 +89,7 @@ async function issueCertificates(t: TestContext, network: Network): Promise<Reco
     ip: ["127.0.0.1", ...hosts.flatMap(({ address, directAddress }) => [address, directAddress])],
   };
   const issue = async (name: string) => ({ caFile: ca.caFile, ...(await ca.issue(name, sans)) });
-  return { root: await issue("root"), nobody: await issue("nobody") };
+  return { root: await issue("root"), nobody: await issue("nobody"), proxy: await issue("") };
 }
 
 function toTlsOptions({ caFile, cert, key }: ClientTls): ClientOptions["tls"] {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"sync"
 	"time"
@@ -79,7 +80,7 @@ func (c command) run() error {
 		if err != nil {
 			return err
 		}
-		return c.reply(fields{"revision": response.Header.Revision})
+		return c.reply(fields{"revision": response.Header.Revision, "memberId": fmt.Sprint(response.Header.MemberId)})
 	case "range":
 		response, err := client.Get(limited, c.Key, clientv3.WithPrefix())
 		if err != nil {
