@@ -94,8 +94,9 @@ export async function runRow(t: TestContext, { site, name, fault, role }: RowOpt
     await cluster.moveLeader(leader);
     const startMs = performance.now();
     const working = Promise.all([...applications, v2].map((application) => application?.work(stop.signal)));
+    // This takes a second, in which the proxies learn of the compaction.
     await eventually("all applications work", async () =>
-      applications.every(({ operations }) => operations.length > 2),
+      applications.every(({ operations }) => operations.length > 4),
     );
     const exposed = proxied.filter(({ application }) => application.memberId === `${cluster.members[host - 1]!.id}`);
     await fault(network, at);
