@@ -2,6 +2,9 @@
 import { TlsAcceptor, TlsDialer } from "../../platform/tls/index.ts";
 import { isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/service/index.ts";
 
+/** A proxy that renews its own files reloads them at once, so polling only has to find manual changes. */
+const renewedPolling = { pollIntervalMs: 10_000 };
+
 export interface ProxyTls {
   /** Accepts TLS connections from clients. Undefined if no listener uses TLS. */
   readonly clients: TlsAcceptor | undefined;
@@ -20,7 +23,7 @@ export interface ProxyTls {
 export async function openProxyTls(resolved: Resolved, deps: TlsDeps): Promise<ProxyTls> {
   const { clock, logger } = deps;
   const { settings } = resolved;
-  const client = await openSide("client", resolved, deps);
+  const client = await openSide("client", resolved, { ...deps, ...(settings.autoRenewCerts && renewedPolling) });
   const peer = await openSide("peer", resolved, deps);
   const { certFile, clientCertFile, trustedCaFile, autoTls } = settings;
   // As in etcd's v2 proxy, the files for peers are used if there are none for clients.

@@ -43,8 +43,9 @@ export class FileWatcher {
     this.#options = options;
   }
 
+  /** Does nothing if there are no paths. */
   start(listener: FileListener): void {
-    if (this.#isStopped) return;
+    if (this.#isStopped || this.#paths.length === 0) return;
     const { clock, pollIntervalMs } = this.#options;
     this.#timer = clock.after(this.#isSettling ? Math.min(pollIntervalMs, settleMsMax) : pollIntervalMs, () => {
       void this.#poll(listener).finally(() => this.start(listener));

@@ -1,2 +1,2 @@
 export { FileWatcher } from "./file-watcher.ts";
-export { readFingerprintSync } from "./fingerprint.ts";
+export { readFingerprint, readFingerprintSync } from "./fingerprint.ts";

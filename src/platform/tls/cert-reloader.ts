@@ -20,6 +20,7 @@ interface CertReloaderOptions {
   readonly protocol: ProtocolOptions;
   /** Clients must present a certificate. */
   readonly requiresClientCert: boolean;
+  readonly pollIntervalMs?: number | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly readFile: (path: string) => Promise<Buffer>;
@@ -42,7 +43,8 @@ export class CertReloader {
 
   /** @throws {TlsFileError} If a file cannot be used. */
   static async open(options: CertReloaderOptions): Promise<CertReloader> {
-    const watcher = await FileWatcher.open(listPaths(options.files), { clock: options.clock, pollIntervalMs });
+    const polling = { clock: options.clock, pollIntervalMs: options.pollIntervalMs ?? pollIntervalMs };
+    const watcher = await FileWatcher.open(listPaths(options.files), polling);
     const credentials = await readCredentials(options.files, createFileDeps(options));
     return new CertReloader(options, credentials, watcher);
   }

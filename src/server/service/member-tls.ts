@@ -35,6 +35,8 @@ export interface MemberTls {
 }
 
 export interface TlsDeps {
+  /** Replaces the default interval at which the files are checked for changes. */
+  readonly pollIntervalMs?: number;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Pick<EtcdMetrics, "etcd_server_certificate_expiry_timestamp_seconds">;
@@ -167,6 +169,7 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
     clock,
     logger,
     readFile,
+    pollIntervalMs: deps.pollIntervalMs,
   });
   reloader.onChange(() => void warnAboutSharedKeys(files, logger));
   const report = (setting: string, endSeconds: number) =>
