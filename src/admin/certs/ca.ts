@@ -1,7 +1,7 @@
 // The cluster's CA: its keys, and the certificates that it has issued and revoked. All of it is in one file that is
 // replaced atomically, so a crash leaves the state before or after a command.
 
-import { type KeyObject, X509Certificate } from "node:crypto";
+import { hash, type KeyObject, X509Certificate } from "node:crypto";
 import { isMachineId } from "../../platform/tls/index.ts";
 import { AdminError } from "../error.ts";
 import { CaFile, type CaPlace } from "./ca-file.ts";
@@ -39,7 +39,8 @@ export const renewalsPerDayMax = 8;
 
 /**
  * An open CA. It holds the lock of the CA's file from `open` to `close`, except during `whileUnlocked`. Every change is
- * written to the file before the method returns, and the CRL is regenerated whenever revocations change.
+ * written to the file before the method returns, except in a `batch`. The CRL is regenerated whenever revocations
+ * change.
  */
 export class Ca {
   readonly place: CaPlace;
@@ -48,6 +49,8 @@ export class Ca {
   readonly #now: Date;
   readonly #file: CaFile;
   #state: CaState;
+  /** The state in the file, while a batch runs. */
+  #written: CaState | undefined;
 
   /** Locks the CA until `close`. @throws {AdminError} */
   static async open(place: CaPlace, { now, ifMissing }: OpenOptions): Promise<Ca> {
@@ -93,6 +96,21 @@ export class Ca {
     return result;
   }
 
+  /**
+   * Writes the records that `work` adds or updates once, after it. Its certificates must not leave this machine until
+   * then, and it must not release the lock.
+   */
+  async batch<T>(work: () => Promise<T>): Promise<T> {
+    this.#written = this.#state;
+    try {
+      return await work();
+    } finally {
+      const changed = this.#state;
+      [this.#state, this.#written] = [this.#written, undefined];
+      if (changed !== this.#state) await this.#save(changed);
+    }
+  }
+
   async reread(): Promise<void> {
     this.#state = (await this.#file.read()) ?? this.#state;
   }
@@ -130,6 +148,12 @@ export class Ca {
     return all.flatMap((pem) => (pem === undefined ? [] : [new X509Certificate(pem)]));
   }
 
+  /** Changes with the rotation and the revocations. Unlike the CRL's bytes, it is equal for copies that agree. */
+  digestTrust(): string {
+    const machines = Object.keys(this.#state.revokedMachines ?? {}).sort();
+    return hash("sha256", JSON.stringify([this.step, this.trusted, describeList(this.#state), machines])).slice(0, 16);
+  }
+
   /** The CRL, as DER. */
   get revocationList(): Buffer {
     return Buffer.from(this.#state.list.der, "base64");
@@ -147,12 +171,14 @@ export class Ca {
     return [...newest.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** The last rotation step that the holder has followed by itself; undefined if it does not renew itself. */
-  findConfirmedStep(name: string): number | undefined {
-    const steps = this.issued.flatMap((one) =>
-      one.name === name && one.revokedAt === undefined ? (one.confirmedStep ?? []) : [],
-    );
-    return steps.length === 0 ? undefined : Math.max(...steps);
+  /** The last rotation step that each holder has followed by itself. Those that do not renew themselves are absent. */
+  listConfirmedSteps(): ReadonlyMap<string, number> {
+    const steps = new Map<string, number>();
+    for (const { name, revokedAt, confirmedStep } of this.issued) {
+      if (revokedAt !== undefined || confirmedStep === undefined) continue;
+      steps.set(name, Math.max(confirmedStep, steps.get(name) ?? 0));
+    }
+    return steps;
   }
 
   isRevoked({ serialNumber }: X509Certificate, machineId: string | undefined): boolean {
@@ -191,10 +217,8 @@ export class Ca {
 
   /** Records that the files of the holder are written. */
   async markWritten(name: string): Promise<void> {
-    const issued = this.#state.issued.map(({ isPending, ...one }) =>
-      isPending === true && one.name !== name ? { ...one, isPending } : one,
-    );
-    await this.#save({ ...this.#state, issued });
+    const settle = ({ isPending: _, ...one }: Issued): Issued => one;
+    await this.#saveRecords(this.#state.issued.map((one) => (one.name === name ? settle(one) : one)));
   }
 
   /** Records that the holder renews itself, uses this certificate of the signing CA, and trusts the current CAs. */
@@ -205,7 +229,7 @@ export class Ca {
     // A CA from a backup does not know the certificates that were issued later.
     const confirmed = { ...(known ?? this.#describe(certificate, holder)), confirmedStep: this.step };
     if (known === undefined) await this.#record(confirmed);
-    else await this.#save({ ...this.#state, issued: issued.map((one) => (one === known ? confirmed : one)) });
+    else await this.#saveRecords(issued.with(issued.indexOf(known), confirmed));
   }
 
   /** A certificate valid for a few minutes, to test whether members trust the newest CA. It is not recorded. */
@@ -268,7 +292,12 @@ export class Ca {
   }
 
   #record(record: Issued): Promise<void> {
-    return this.#save({ ...this.#state, issued: [record, ...this.#state.issued] });
+    return this.#saveRecords([record, ...this.#state.issued]);
+  }
+
+  async #saveRecords(issued: readonly Issued[]): Promise<void> {
+    if (this.#written === undefined) await this.#save({ ...this.#state, issued });
+    else this.#state = { ...this.#state, issued };
   }
 
   /** Drops expired certificates, and keeps the CRL current. */
@@ -280,6 +309,7 @@ export class Ca {
     if (JSON.stringify(state) === JSON.stringify(this.#state)) return;
     await this.#file.write(state);
     this.#state = state;
+    this.#written &&= state;
   }
 }
 

@@ -30,7 +30,7 @@ interface IssueOptions {
 /** Keeps a certificate that is in place, has the right SANs and is not due for renewal. @throws {AdminError} */
 export async function ensureCertificate(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
   const { ca, distributor, now, isForced = false } = options;
-  const holder = ca.holders.find(({ name }) => name === request.name);
+  const holder = ca.issued.find(({ name, revokedAt }) => name === request.name && revokedAt === undefined);
   if (holder !== undefined && holder.kind !== request.kind) {
     throw invalidArgument(`${request.name} is already a ${holder.kind}: choose another name`);
   }

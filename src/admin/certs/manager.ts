@@ -104,7 +104,7 @@ export class CertManager {
       return { name, hosts: withLoopbackHosts(hosts.map(normalizeHost)) };
     });
     const others = (known ?? this.host.members).filter(({ name }) => name !== "" && name !== this.host!.name);
-    return [this.host, ...others.filter(({ name }) => this.ca.findConfirmedStep(name) === undefined)];
+    return [this.host, ...others.filter(({ name }) => !this.ca.listConfirmedSteps().has(name))];
   }
 
   /** Undefined before the first start of this machine's member. */
@@ -223,7 +223,7 @@ export class CertManager {
 
   /** Whether the holder renews its own certificate. With a shared CA, every proxy does so from its first start. */
   #renewsItself({ name, kind }: HolderRecord): boolean {
-    return (kind === "proxy" && this.ca.place.isShared) || this.ca.findConfirmedStep(name) !== undefined;
+    return (kind === "proxy" && this.ca.place.isShared) || this.ca.listConfirmedSteps().has(name);
   }
 
   /** The holders whose files this command writes: this machine's member, and all that do not fetch their own. */

@@ -53,7 +53,8 @@ async function awaitProxies(ca: Ca): Promise<void> {
     timeoutMs: proxiesTimeoutMs,
     async poll() {
       await ca.reread();
-      const late = ca.holders.filter(({ kind, name }) => kind === "proxy" && ca.findConfirmedStep(name) !== ca.step);
+      const steps = ca.listConfirmedSteps();
+      const late = ca.holders.filter(({ kind, name }) => kind === "proxy" && steps.get(name) !== ca.step);
       if (late.length === 0) return true;
       const names = late.map(({ name }) => name).join(" ");
       throw new Error(`${names} did not: start them or, if they are gone, run etcdctl certs revoke ${names}`);

@@ -7,7 +7,7 @@ import { isMachineId, parseSans } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
-import { Ca, type HolderRecord } from "./ca.ts";
+import { Ca } from "./ca.ts";
 import { CaFile, type CaPlace } from "./ca-file.ts";
 import type { HolderKind } from "./ca-state.ts";
 import { loadCertificates } from "./holder-files.ts";
@@ -73,8 +73,8 @@ async function listIssued(place: CaPlace, now: Date): Promise<CertificateInfo[]>
   const ca = await Ca.open(place, { now });
   try {
     const { certificate, holders, issued } = ca;
-    const isOut = ({ name }: HolderRecord) => !holders.some((holder) => holder.name === name);
-    const out = new Map(issued.filter(isOut).map((one) => [one.name, one]));
+    const [valid, confirmed] = [new Set(holders.map(({ name }) => name)), ca.listConfirmedSteps()];
+    const out = new Map(issued.filter(({ name }) => !valid.has(name)).map((one) => [one.name, one]));
     const end = certificate.validToDate;
     const name = certificate.subject.slice("CN=".length);
     return [
@@ -85,7 +85,7 @@ async function listIssued(place: CaPlace, now: Date): Promise<CertificateInfo[]>
         hosts: one.hosts,
         end: new Date(to),
         isRevoked: revokedAt !== undefined,
-        renewsItself: ca.findConfirmedStep(one.name) !== undefined,
+        renewsItself: confirmed.has(one.name),
       })),
     ];
   } finally {

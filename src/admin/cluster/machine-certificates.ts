@@ -48,15 +48,19 @@ export async function issueForMachines(
       ensureCertificate({ ...machine, hosts: listHosts(machine, ca), days: defaultDays }, { ca, distributor, now });
     if (host !== undefined) await ensure({ name: host.name, kind: "member", hosts: host.hosts, keepsHosts: true });
     const issued = new Map<string, MachineFiles>();
-    for (const machine of machines) {
-      await ensure(machine);
-      recordChange(`${machine.name} has a certificate for ${machine.hosts.join(", ")}`);
-      const { caBundle, pairs, revoked } = distributor.filesOf(machine);
-      issued.set(machine.name, {
-        certificates: await embed([...caBundle, ...revoked, ...listPaths(pairs)]),
-        identities: await embed(listPaths(distributor.identitiesOf(machine).map(({ files }) => files))),
-      });
-    }
+    const issueAll = async (): Promise<void> => {
+      for (const machine of machines) {
+        await ensure(machine);
+        recordChange(`${machine.name} has a certificate for ${machine.hosts.join(", ")}`);
+        const { caBundle, pairs, revoked } = distributor.filesOf(machine);
+        issued.set(machine.name, {
+          certificates: await embed([...caBundle, ...revoked, ...listPaths(pairs)]),
+          identities: await embed(listPaths(distributor.identitiesOf(machine).map(({ files }) => files))),
+        });
+      }
+    };
+    // There may be thousands of proxies, and their files leave this machine only in the join files.
+    await (machines.every(({ kind }) => kind === "proxy") ? ca.batch(issueAll) : issueAll());
     return issued;
   } finally {
     ca.close();

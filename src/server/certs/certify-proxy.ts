@@ -14,7 +14,7 @@ import type { LocalCa } from "./local-ca.ts";
 import { decodeProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
 
 interface CertifyDeps {
-  readonly ca: Pick<LocalCa, "last" | "use">;
+  readonly ca: Pick<LocalCa, "last" | "useInBatch">;
   readonly clock: Pick<Clock, "wallMs">;
   readonly logger: Logger;
   hasLeader(): boolean;
@@ -63,12 +63,12 @@ async function certify(request: Request, { ca: local, clock, logger, hasLeader }
   if (local.last === undefined || !hasLeader()) throw new Rejection(503, "this member has no CA or no leader");
   identifyProxy(local.last, request, clock.wallMs());
   const isCurrent = (ca: Ca) => trusted === ca.trusted && certificate.verify(ca.certificate.publicKey);
-  const record = local.last.issued.find(({ serialNumber }) => serialNumber === certificate.serialNumber);
+  const record = local.last.state.issued.find(({ serialNumber }) => serialNumber === certificate.serialNumber);
   // Nearly all requests change nothing, and need no lock.
   if (publicKey === undefined && (!isCurrent(local.last) || record?.confirmedStep === local.last.step)) {
     return describeTrust(local.last);
   }
-  const response = await local.use(async (ca) => {
+  const response = await local.useInBatch(async (ca) => {
     const { holder, issuer } = identifyProxy(ca, request, clock.wallMs());
     if (isCurrent(ca)) await ca.confirm(certificate, holder);
     if (publicKey === undefined) return describeTrust(ca);

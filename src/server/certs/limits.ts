@@ -1,4 +1,4 @@
-/** The interval at which a member or proxy checks whether its TLS files need an update. */
+/** The interval at which a member checks whether its TLS files need an update, and a proxy waits for a member. */
 export const pollIntervalMs = 600;
 
 /** The bounds of the exponential backoff after a failed renewal. */
@@ -17,5 +17,12 @@ export const provisionalLifetimeMs = 3_600_000;
 export const proxyRequestBytesMax = 64 * 1024;
 export const proxyResponseBytesMax = 16 * 1024 * 1024;
 export const proxyTimeoutMs = 15_000;
-/** The delay before a proxy retries a failed update, unless its refresh interval is shorter. */
+/** The delay before a proxy retries a failed update. It doubles up to the refresh interval. */
 export const proxyRetryMs = 5_000;
+/** A proxy queries a member after this many refresh intervals even without a change, in case the CA lost its record. */
+export const quietIntervalsMax = 120;
+
+/** The requests of proxies that share one write of the CA. They hold its lock for a few milliseconds each. */
+export const batchSizeMax = 512;
+/** How long a batch collects requests, by the CA's records: writing and replicating them takes proportional time. */
+export const batchPause = { perThousandMs: 500, maxMs: 4_000 } as const;

@@ -7,7 +7,13 @@ import { type CaState, digestCaState, parseCaState } from "../../admin/certs/ca-
 import type { FileWriter } from "../../admin/certs/file-writer.ts";
 import { areAmong, loadCertificates, parseCertificates } from "../../admin/certs/holder-files.ts";
 import { hasCaIn } from "../../admin/certs/paths.ts";
-import type { Clock } from "../../platform/base/index.ts";
+import { type Clock, Slicer, sleep } from "../../platform/base/index.ts";
+import { batchPause, batchSizeMax } from "./limits.ts";
+
+interface Batch {
+  readonly works: ((ca: Ca) => Promise<unknown>)[];
+  readonly written: Promise<unknown>;
+}
 
 export class LocalCa {
   readonly place: CaPlace;
@@ -16,6 +22,9 @@ export class LocalCa {
   readonly #clock: Clock;
   #last: Ca | undefined;
   #digest = "";
+  #trustDigest: string | undefined;
+  /** The batch that has not begun yet. */
+  #batch: Batch | undefined;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(trustedCaFile: string, { clock, writer }: { readonly clock: Clock; readonly writer: FileWriter }) {
@@ -35,6 +44,44 @@ export class LocalCa {
     return this.#digest;
   }
 
+  /** See `Ca.digestTrust`. */
+  get trustDigest(): string | undefined {
+    return this.#trustDigest;
+  }
+
+  /** Like `use`, but concurrent calls share one write of the file. `work` may only issue and confirm. */
+  async useInBatch<T>(work: (ca: Ca) => Promise<T>): Promise<T | undefined> {
+    if (this.#batch === undefined || this.#batch.works.length >= batchSizeMax) {
+      const works: Batch["works"] = [];
+      this.#batch = { works, written: this.#runBatch(works) };
+    }
+    let result: Promise<T> | undefined;
+    this.#batch.works.push((ca) => {
+      result = work(ca);
+      return result.catch(() => {});
+    });
+    await this.#batch.written;
+    return result;
+  }
+
+  async #runBatch(works: Batch["works"]): Promise<void> {
+    const thousands = Math.floor((this.#last?.state.issued.length ?? 0) / 1_000);
+    if (thousands > 0) await sleep(this.#clock, Math.min(batchPause.maxMs, thousands * batchPause.perThousandMs));
+    const close = (): void => {
+      if (this.#batch?.works === works) this.#batch = undefined;
+    };
+    await this.use((ca) =>
+      ca.batch(async () => {
+        close();
+        const slicer = new Slicer(this.#clock);
+        for (const work of works) {
+          if (slicer.isDue) await slicer.pause();
+          await work(ca);
+        }
+      }),
+    ).finally(close);
+  }
+
   /** Runs `work` with the locked CA, after earlier calls. Undefined if this member has no copy. @throws {Error} */
   use<T>(work: (ca: Ca) => Promise<T>, ifMissing?: CaState): Promise<T | undefined> {
     const result = this.#queue.then(() => this.#use(work, ifMissing));
@@ -44,7 +91,7 @@ export class LocalCa {
 
   async #use<T>(work: (ca: Ca) => Promise<T>, ifMissing: CaState | undefined): Promise<T | undefined> {
     if (ifMissing === undefined && !(await hasCaIn(this.place.directory))) {
-      [this.#last, this.#digest] = [undefined, ""];
+      [this.#last, this.#digest, this.#trustDigest] = [undefined, "", undefined];
       return undefined;
     }
     const ca = await Ca.open(this.place, { now: new Date(this.#clock.wallMs()), ifMissing });
@@ -52,7 +99,7 @@ export class LocalCa {
       return await work(ca);
     } finally {
       ca.close();
-      [this.#last, this.#digest] = [ca, digestCaState(ca.state)];
+      [this.#last, this.#digest, this.#trustDigest] = [ca, digestCaState(ca.state), ca.digestTrust()];
     }
   }
 

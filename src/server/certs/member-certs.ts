@@ -106,6 +106,10 @@ export class MemberCerts {
     this.#closeDialer();
   }
 
+  get trustDigest(): string | undefined {
+    return this.#ca.trustDigest;
+  }
+
   get #hasLeader(): boolean {
     return (this.#running?.member.raft.leader ?? 0n) !== 0n;
   }

@@ -1,5 +1,5 @@
 // --auto-renew-certs on a proxy: its side of proxy-protocol.ts.
-import { createPrivateKey, type X509Certificate } from "node:crypto";
+import { createPrivateKey, hash, type X509Certificate } from "node:crypto";
 import { access, constants, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { FileWriter } from "../../admin/certs/file-writer.ts";
@@ -7,30 +7,43 @@ import { type HolderFiles, parseCertificates, writePairs, writeTrust } from "../
 import { generateKey } from "../../admin/certs/signing.ts";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { readFingerprint } from "../../platform/reload/index.ts";
 import { readKey } from "../../platform/tls/index.ts";
 import { exchange, type PeerRoutes, peerDialer } from "../peer/index.ts";
 import { findHoldMs, findRenewalMs } from "./lifetime.ts";
-import { pollIntervalMs, proxyResponseBytesMax, proxyRetryMs, proxyTimeoutMs } from "./limits.ts";
+import { pollIntervalMs, proxyResponseBytesMax, proxyRetryMs, proxyTimeoutMs, quietIntervalsMax } from "./limits.ts";
 import { certificatePath, encodeProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
 
 interface RenewerDeps extends Pick<PeerRoutes, "env"> {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Has the client URLs of the members that can serve now. */
-  readonly proxy: { readonly members: readonly string[] };
+  readonly proxy: { readonly members: readonly string[]; trustDigestAt?(url: string): string | undefined };
   readonly tls: { readonly http1: PeerRoutes["tls"]; reload(): Promise<void> };
 }
 
+/** What a query that changed no file was based on. No further one is needed while all of it holds. */
+interface Confirmed {
+  readonly trustDigest: string | undefined;
+  readonly fingerprint: string;
+  /** On the wall clock. */
+  readonly renewalMs: number;
+  /** On the monotonic clock. */
+  readonly untilMs: number;
+}
+
+/**
+ * Checks once per refresh interval whether a query is needed. Reacting to a new digest at once would make the whole
+ * fleet connect at the same moment.
+ */
 export class ProxyRenewer {
   readonly #files: HolderFiles;
   readonly #intervalMs: number;
   readonly #deps: RenewerDeps;
   #timer: Timer | undefined;
   #isStopped = false;
-  /**
-   * The next query is due at `queryMs` on the monotonic clock or at `renewalMs` on the wall clock, whichever is first.
-   */
-  #next = { queryMs: 0, renewalMs: Number.POSITIVE_INFINITY };
+  readonly #name: string;
+  #confirmed: Confirmed | undefined;
   #failures = 0;
   /** Until this monotonic time, the certificate is not renewed because of its age. See `findHoldMs`. */
   #heldUntilMs = 0;
@@ -43,14 +56,15 @@ export class ProxyRenewer {
       return undefined;
     }
     const files = { pairs: [{ cert, key }], caBundle: [trustedCaFile], revoked: [clientCrlFile].filter(Boolean) };
-    const renewer = new ProxyRenewer(files, settings.proxyRefreshIntervalMs, deps);
-    renewer.#schedule();
+    const renewer = new ProxyRenewer(files, settings, deps);
+    renewer.#schedule(pollIntervalMs);
     return renewer;
   }
 
-  private constructor(files: HolderFiles, intervalMs: number, deps: RenewerDeps) {
+  private constructor(files: HolderFiles, settings: Settings, deps: RenewerDeps) {
     this.#files = files;
-    this.#intervalMs = intervalMs;
+    this.#name = settings.name;
+    this.#intervalMs = settings.proxyRefreshIntervalMs;
     this.#deps = deps;
   }
 
@@ -59,29 +73,57 @@ export class ProxyRenewer {
     this.#timer?.cancel();
   }
 
-  #schedule(): void {
+  #schedule(delayMs: number): void {
     if (this.#isStopped) return;
-    this.#timer = this.#deps.clock.after(pollIntervalMs, () => void this.#poll().then(() => this.#schedule()));
+    this.#timer = this.#deps.clock.after(jitter(delayMs), () => void this.#poll().then((ms) => this.#schedule(ms)));
   }
 
-  async #poll(): Promise<void> {
-    const { clock, logger, proxy } = this.#deps;
-    const isDue = clock.monotonicMs() >= this.#next.queryMs || clock.wallMs() >= this.#next.renewalMs;
-    if (!isDue || proxy.members.length === 0) return;
+  /** @returns the delay until the next call */
+  async #poll(): Promise<number> {
+    const { logger, proxy } = this.#deps;
+    if (proxy.members.length === 0) return pollIntervalMs;
+    const { pairs, caBundle, revoked } = this.#files;
+    const fingerprint = (await Promise.all([pairs[0]!.cert, ...caBundle, ...revoked].map(readFingerprint))).join();
+    if (this.#isCurrent(fingerprint)) return this.#intervalMs;
+    this.#confirmed = undefined;
     try {
-      const { isChanged, renewalMs } = await this.#update();
-      // The next request shows the member that the new files are in use.
-      this.#next = { queryMs: isChanged ? 0 : clock.monotonicMs() + this.#intervalMs, renewalMs };
+      this.#confirmed = await this.#update(fingerprint);
       this.#failures = 0;
+      // The next request shows the member that the new files are in use.
+      return this.#confirmed === undefined ? pollIntervalMs : this.#intervalMs;
     } catch (error) {
       // A single failure is normal while members restart or elect a leader.
       if (++this.#failures === 2) logger.warn("cannot update the TLS files", { error: (error as Error).message });
-      const queryMs = clock.monotonicMs() + Math.min(this.#intervalMs, proxyRetryMs);
-      this.#next = { queryMs, renewalMs: Number.POSITIVE_INFINITY };
+      return Math.min(this.#intervalMs, proxyRetryMs * 2 ** (this.#failures - 1));
     }
   }
 
-  async #update(): Promise<{ readonly isChanged: boolean; readonly renewalMs: number }> {
+  #isCurrent(fingerprint: string): boolean {
+    const { clock } = this.#deps;
+    const confirmed = this.#confirmed;
+    return (
+      confirmed?.trustDigest !== undefined &&
+      confirmed.trustDigest === this.#listMembers()[0]?.trustDigest &&
+      confirmed.fingerprint === fingerprint &&
+      clock.wallMs() < confirmed.renewalMs &&
+      clock.monotonicMs() < confirmed.untilMs
+    );
+  }
+
+  /**
+   * Members that report a digest come first. The order differs between proxies to spread them, but is fixed for each,
+   * because the members' CRLs are not byte-identical.
+   */
+  #listMembers(): { readonly url: string; readonly trustDigest: string | undefined }[] {
+    const { proxy } = this.#deps;
+    return proxy.members
+      .filter((url) => url.startsWith("https:"))
+      .map((url) => ({ url, trustDigest: proxy.trustDigestAt?.(url), rank: hash("sha256", this.#name + url) }))
+      .sort((a, b) => Number(!a.trustDigest) - Number(!b.trustDigest) || (a.rank < b.rank ? -1 : 1));
+  }
+
+  /** @returns undefined if it has changed a file */
+  async #update(fingerprint: string): Promise<Confirmed | undefined> {
     const { clock, logger, tls } = this.#deps;
     const { pairs, caBundle } = this.#files;
     const path = pairs[0]!.cert;
@@ -94,7 +136,7 @@ export class ProxyRenewer {
     const renewalMs = isHeld ? Number.POSITIVE_INFINITY : findRenewalMs(certificate, signing);
     const next = clock.wallMs() >= renewalMs ? generateKey() : undefined;
     const publicKey = next && { publicKey: next.publicKey.export({ type: "spki", format: "pem" }).toString() };
-    const response = await this.#query(
+    const { response, trustDigest } = await this.#query(
       encodeProxyRequest(
         { certificate: certificate.toString(), trusted, ...publicKey },
         readKey({ path, setting: "key" }, own),
@@ -111,26 +153,28 @@ export class ProxyRenewer {
       this.#heldUntilMs = clock.monotonicMs() + holdMs;
       if (holdMs > 0) logger.warn("the new certificate is already due for renewal; correct this machine's clock");
     }
-    if (written.length > 0) await tls.reload();
-    return { isChanged: written.length > 0, renewalMs };
+    if (written.length > 0) return void (await tls.reload());
+    const quietUntilMs = clock.monotonicMs() + jitter(quietIntervalsMax * this.#intervalMs);
+    const untilMs = isHeld ? Math.min(quietUntilMs, this.#heldUntilMs) : quietUntilMs;
+    return { trustDigest, fingerprint, renewalMs, untilMs };
   }
 
   /**
-   * Tries the members in a fixed order, because their CRLs are not byte-identical.
+   * The digest is that from before the request, so the response is at least as recent.
    * @throws {Error} that lists all failures
    */
-  async #query(body: Buffer): Promise<ProxyResponse> {
-    const { clock, env, proxy, tls } = this.#deps;
+  async #query(body: Buffer): Promise<Pick<Confirmed, "trustDigest"> & { readonly response: ProxyResponse }> {
+    const { clock, env, tls } = this.#deps;
     const { dial, close } = peerDialer({ env, tls: tls.http1 });
     const limits = { timeoutMs: proxyTimeoutMs, responseBytesMax: proxyResponseBytesMax };
     const failures: string[] = [];
     try {
-      for (const url of proxy.members.filter((one) => one.startsWith("https:")).sort()) {
+      for (const { url, trustDigest } of this.#listMembers()) {
         const request = { method: "POST", headers: {}, body, ...limits } as const;
         const response = await exchange({ clock, dial }, new URL(certificatePath, url), request).catch(
           ({ message }: Error) => ({ status: 0, body: message }),
         );
-        if (response.status === 200) return JSON.parse(response.body.toString()) as ProxyResponse;
+        if (response.status === 200) return { response: JSON.parse(response.body.toString()), trustDigest };
         failures.push(`${url}: ${response.status === 404 ? "it shares no CA" : response.body.toString().trim()}`);
       }
     } finally {
@@ -138,6 +182,11 @@ export class ProxyRenewer {
     }
     throw new Error(failures.join("; ") || "no member serves TLS");
   }
+}
+
+/** It only shortens a delay, as the refresh interval bounds the time until a revocation applies. */
+function jitter(delayMs: number): number {
+  return delayMs * (1 - Math.random() / 3);
 }
 
 function checkIssued({ certificate = "", rejection }: ProxyResponse, key: string): X509Certificate {

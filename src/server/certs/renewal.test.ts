@@ -18,7 +18,7 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import type { HttpRequest } from "../../wire/http/index.ts";
 import { serveProxyCertificates } from "./certify-proxy.ts";
-import { findHoldMs } from "./lifetime.ts";
+import { findHoldMs, findRenewalMs } from "./lifetime.ts";
 import { LocalCa } from "./local-ca.ts";
 import { encodeProxyRequest, type ProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
 import { renewMember } from "./renew-member.ts";
@@ -153,6 +153,37 @@ test("a member certifies a proxy, but nobody else, and not without limit", async
   assert.equal((await post(p2)).status, 503);
   [state.hasLeader, time.nowMs] = [true, time.nowMs + 30 * dayMs];
   assert.match(String((await post(p2)).body), /expired/);
+});
+
+test("concurrent renewals share one write, fail separately, and fall due at different times", async (t) => {
+  const { time, local } = await createMember(t);
+  const write = t.mock.method(local.place.writer, "write");
+  const certify = (name: string) =>
+    local.useInBatch((ca) => ca.certify({ name, kind: "proxy", hosts: [] }, generateKey().publicKey, 300 * dayMs));
+  const rejected = assert.rejects(
+    local.useInBatch(() => Promise.reject(new Error("revoked"))),
+    /revoked/,
+  );
+  const certificates = await Promise.all(Array.from({ length: 50 }, (_, at) => certify(`p${at}`)));
+  await rejected;
+  assert.deepEqual([write.mock.callCount(), await local.use(async (ca) => ca.issued.length)], [1, 51]);
+  const days = certificates.map((one) => (findRenewalMs(one!, local.last!.certificate) - time.nowMs) / dayMs);
+  const [first, last] = [Math.min(...days), Math.max(...days)];
+  assert.ok(first > 169 && last < 200 && last - first > 10, `${first} to ${last}`);
+  write.mock.mockImplementationOnce(() => Promise.reject(new Error("disk full")));
+  await assert.rejects(certify("unrecorded"), /disk full/);
+  assert.equal(local.last!.issued.length, 51);
+  assert.ok(await certify("later"));
+});
+
+test("the trust digest changes with revocations and rotations, and not with new certificates", async (t) => {
+  const { local } = await createMember(t);
+  const changes = async (work: (ca: Ca) => Promise<unknown>) =>
+    local.trustDigest !== (await local.use(work).then(() => local.trustDigest));
+  await local.use(async () => {});
+  assert.equal(await changes((ca) => ca.issue({ name: "alice", kind: "client", hosts: [] }, dayMs)), false);
+  for (const id of ["alice", createMachineId("unknown")]) assert.ok(await changes((ca) => ca.revoke(id)), id);
+  for (const step of ["introduceNext", "useNext", "dropFormer"] as const) assert.ok(await changes((ca) => ca[step]()));
 });
 
 test("a member at its limit postpones a renewal", async (t) => {

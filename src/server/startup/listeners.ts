@@ -62,7 +62,7 @@ interface ListenersDeps {
   /** This is undefined if tracing is disabled. */
   readonly traces: Tracing | undefined;
   /** Renews the certificates of proxies. It is undefined if this member does not share a CA. */
-  readonly proxyCertificates: HttpHandler | undefined;
+  readonly certs: { readonly proxyCertificates: HttpHandler; readonly trustDigest: string | undefined } | undefined;
   /** Creates the console, which sends its requests through the gateway; undefined if the console is disabled. */
   readonly console: ((gateway: HttpHandler) => HttpHandler) | undefined;
 }
@@ -240,7 +240,7 @@ export class Listeners {
             gateway: settings.enableGrpcGateway ? gateway : undefined,
             profiles: profiler && profileEndpoints(profiler),
             console: deps.console?.(gateway),
-            proxyCertificates: deps.proxyCertificates,
+            proxyCertificates: deps.certs?.proxyCertificates,
             clusterReport: (request) => feed.handle(request),
             v2: settings.enableV2
               ? v2Endpoints({
@@ -297,12 +297,12 @@ export class Listeners {
   }
 }
 
-function createReportFeed({ member, conditions, clock }: ListenersDeps, contacts: ProxyContacts): ReportFeed {
+function createReportFeed({ member, conditions, clock, certs }: ListenersDeps, contacts: ProxyContacts): ReportFeed {
   return new ReportFeed({
     clock,
     random: new RealRandom(),
     contacts,
-    report: () => reportCluster(member, conditions.list()),
+    report: () => reportCluster(member, { conditions: conditions.list(), trustDigest: certs?.trustDigest }),
     readLinearizably: () => member.kv.checkRead({ serializable: false }),
   });
 }

@@ -219,7 +219,7 @@ async function serve(
     limits,
     profiler,
     traces,
-    proxyCertificates: certs?.proxyCertificates,
+    certs,
     console: settings.console ? await loadConsole({ member, settings, clock }) : undefined,
   });
   logger.info("ready to serve client requests");

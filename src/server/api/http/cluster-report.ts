@@ -4,7 +4,10 @@ import type { Member } from "../../core/index.ts";
 import { nameOfAlarm } from "./health.ts";
 
 /** Builds the report for proxies. It uses only local state, so a member without a quorum can respond too. */
-export async function reportCluster(member: Member, conditions: readonly Finding[]): Promise<ClusterReport> {
+export async function reportCluster(
+  member: Member,
+  { conditions, trustDigest }: { readonly conditions: readonly Finding[]; readonly trustDigest: string | undefined },
+): Promise<ClusterReport> {
   const { restoredAtMs, origin, ancestors } = await member.status.lineage();
   const members = await member.members.list({ linearizable: false });
   const { raft, users } = member;
@@ -16,6 +19,8 @@ export async function reportCluster(member: Member, conditions: readonly Finding
     impairment: rateImpairment(conditions),
     alarms: [...new Set(member.alarms.replicated().map(({ alarm }) => nameOfAlarm(alarm)))],
     compactRevision: Math.max(0, member.status.compactRevision),
+    // A restored CA lacks the newer certificates, so proxies have to confirm theirs again.
+    ...(trustDigest !== undefined && { trustDigest: `${trustDigest}-${restoredAtMs}` }),
     committed: raft.committedIndex,
     applied: raft.appliedIndex,
     revision: member.header().revision,
