@@ -1,5 +1,6 @@
 import { clusterRows } from "./cluster/rows.ts";
 import { everydayRows } from "./everyday/rows.ts";
+import { rows as fleetRows } from "./fleet/rows.ts";
 import { rows as manyKeysRows } from "./many-keys.ts";
 import { rows as proxyRows } from "./proxy.ts";
 import type { Row } from "./row.ts";
@@ -20,5 +21,6 @@ export const allRows: readonly Row[] = [
   userRows,
   toolRows,
   proxyRows,
+  fleetRows,
   clusterRows,
 ].flat();

@@ -37,24 +37,24 @@ export class ProxyProcess {
 
   static async start(
     kind: ServerKind,
-    { server, launcher = [] }: { readonly server: Server; readonly launcher?: readonly string[] },
+    { servers, launcher = [] }: { readonly servers: readonly Server[]; readonly launcher?: readonly string[] },
   ): Promise<ProxyProcess> {
     const port = await reservePort();
     const dir = mkdtempSync(join(tmpdir(), `etcd-bench-proxy-${kind}-`));
-    const member = `127.0.0.1:${server.port}`;
+    const members = servers.map((server) => `http://127.0.0.1:${server.port}`).join();
     const flags =
       kind === "appliance"
         ? [
             "--proxy=on",
             `--data-dir=${dir}/data`,
             "--log-level=error",
-            `--proxy-endpoints=http://${member}`,
+            `--proxy-endpoints=${members}`,
             `--listen-client-urls=http://127.0.0.1:${port}`,
           ]
         : [
             "grpc-proxy",
             "start",
-            `--endpoints=${member}`,
+            `--endpoints=${members}`,
             `--data-dir=${dir}/data`,
             `--listen-addr=127.0.0.1:${port}`,
             `--advertise-client-url=127.0.0.1:${port}`,
@@ -105,7 +105,7 @@ async function withProxy(
 ): Promise<Measured> {
   const server = await Server.start("appliance");
   try {
-    const proxy = await ProxyProcess.start(kind, { server });
+    const proxy = await ProxyProcess.start(kind, { servers: [server] });
     try {
       return await run(proxy, server);
     } finally {

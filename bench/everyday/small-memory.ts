@@ -66,7 +66,7 @@ async function measureMember(kind: ServerKind, launcher: readonly string[]): Pro
 async function measureProxy(kind: ServerKind, launcher: readonly string[]): Promise<Measured> {
   const server = await Server.start("appliance");
   try {
-    const proxy = await ProxyProcess.start(kind, { server, launcher });
+    const proxy = await ProxyProcess.start(kind, { servers: [server], launcher });
     return await measurePeak(proxy).finally(() => proxy.remove());
   } finally {
     await server.remove();

@@ -1,32 +1,50 @@
-// `run.ts [proxies]` prints what idle proxies cost a member, and how long their simultaneous restart and renewal take.
-// Members run from the sources, unless APPLIANCE_TEST_BUILD names a build.
+// `run.ts [proxies] [--renew]` prints what idle proxies with TLS cost, and how long their clients wait after a restart of
+// the whole cluster. `--renew` makes all certificates due instead of the restart. Members run from the sources, unless
+// APPLIANCE_TEST_BUILD names a build.
 import { setTimeout as pause } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { processUsage, readThreadSeconds } from "../usage.ts";
 import { Fleet } from "./fleet.ts";
 
-/** Each proxy asks for the CRL once in this time. */
+const settleSeconds = 30;
 const idleSeconds = 30;
 
-async function reportIdle(fleet: Fleet, what: string): Promise<void> {
-  const before = await fleet.readMetric("process_cpu_seconds_total");
+async function measureIdle(pids: readonly number[]): Promise<{ readonly cpuMs: number; readonly mib: number }[]> {
+  await pause(settleSeconds * 1_000);
+  const before = pids.map(readThreadSeconds);
   await pause(idleSeconds * 1_000);
-  const percent = (100 * ((await fleet.readMetric("process_cpu_seconds_total")) - before)) / idleSeconds;
-  const mib = (await fleet.readMetric("process_resident_memory_bytes")) / 2 ** 20;
-  console.log(`idle member ${what}: ${percent.toFixed(1)} % of a core, ${mib.toFixed(0)} MiB resident`);
+  return pids.map((pid, at) => ({
+    cpuMs: (1_000 * (readThreadSeconds(pid) - before[at]!)) / idleSeconds,
+    mib: processUsage(pid).anonymousBytes / 2 ** 20,
+  }));
 }
 
-async function reportTime(what: string, work: () => Promise<void>): Promise<void> {
-  const startMs = performance.now();
+async function reportTime(what: string, work: () => Promise<unknown>): Promise<void> {
+  const [startMs, before] = [performance.now(), processUsage(process.pid).cpuSeconds];
   await work();
-  console.log(`${what}: ${((performance.now() - startMs) / 1_000).toFixed(1)} s`);
+  const own = `the simulated proxies took ${(processUsage(process.pid).cpuSeconds - before).toFixed(1)} s of CPU time`;
+  console.log(`${what}: ${((performance.now() - startMs) / 1_000).toFixed(1)} s; ${own}`);
 }
 
-const size = Number(process.argv[2] ?? 200);
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { renew: { type: "boolean" } } });
+const size = Number(positionals[0] ?? 200);
 await using cleanup = new AsyncDisposableStack();
 const fleet = await Fleet.create({ after: (end) => cleanup.defer(async () => void (await end())) }, size);
 const terms = await fleet.readTerms();
-await reportIdle(fleet, "without proxies");
+const baseMib = fleet.memberPids.map((pid) => processUsage(pid).anonymousBytes / 2 ** 20);
+const proxyPid = fleet.startRealProxy();
 await reportTime("first start", () => fleet.restartAll().then(() => fleet.waitUntilConfirmed()));
-await reportIdle(fleet, `with ${size} proxies`);
-await reportTime("restart", () => fleet.restartAll());
-await reportTime("renewal", () => fleet.renewAll());
+const [proxy, ...members] = await measureIdle([proxyPid, ...fleet.memberPids]);
+console.log(`idle proxy: ${proxy!.cpuMs.toFixed(2)} ms of CPU time a second, ${proxy!.mib.toFixed(1)} MiB anonymous`);
+for (const [at, { cpuMs, mib }] of members.entries()) {
+  const growth = `${((1_024 * (mib - baseMib[at]!)) / size).toFixed(0)} KiB more per proxy`;
+  console.log(`idle member: ${(cpuMs / 10).toFixed(1)} % of a core, ${mib.toFixed(0)} MiB anonymous, ${growth}`);
+}
+console.log(`connected proxies: ${await fleet.countConnected()}`);
+if (values.renew) await reportTime("renewal", () => fleet.renewAll());
 console.log(terms.join() === (await fleet.readTerms()).join() ? "no election" : "an election took place");
+if (!values.renew) {
+  await fleet.startApplications();
+  await reportTime("restart of the cluster", async () => console.log(`elections: ${await fleet.restartCluster()}`));
+  console.log(`members' CPU time since: ${fleet.memberPids.map((pid) => processUsage(pid).cpuSeconds).join(", ")} s`);
+}

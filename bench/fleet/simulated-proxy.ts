@@ -1,7 +1,8 @@
-// The parts of a reverse proxy that talk to members: connections, probes and certificate renewal. Hundreds fit in one
+// The parts of a reverse proxy that talk to members: connections, probes and certificate renewal. Thousands fit in one
 // process and start at the same moment, which separate processes on one machine cannot.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { type Duplex, duplexPair } from "node:stream";
 import { readJoinFile } from "../../src/admin/cluster/join-file.ts";
 import { installCertificates } from "../../src/admin/cluster/machine-certificates.ts";
 import { toProxyPlan } from "../../src/admin/cluster/proxy-from-file.ts";
@@ -23,6 +24,8 @@ export interface SimulatedProxy {
   countMembers(): number;
   /** Starts it, after closing all its connections if it runs. */
   restart(): Promise<void>;
+  /** Opens a client connection, which needs no file descriptor. */
+  connect(): Duplex;
   close(): Promise<void>;
 }
 
@@ -81,6 +84,11 @@ export async function simulateProxy(joinFile: string, clock: Clock): Promise<Sim
       proxy = new ClusterProxy({ ...options, known }, deps);
       proxy.start();
       renewer = ProxyRenewer.start(settings, { clock, logger, proxy, tls, env: {} });
+    },
+    connect() {
+      const [client, server] = duplexPair();
+      proxy!.accept(server);
+      return client;
     },
     close: () => stop().then(() => tls.stop()),
   };
