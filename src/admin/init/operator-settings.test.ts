@@ -39,3 +39,10 @@ test("the operator's listeners stay until the advertised address changes", () =>
   assert.equal(listEdits(existing, at("a")).size, 0);
   assert.deepEqual(listEdits(existing, at("b")), at("b"));
 });
+
+test("a proxy keeps the URLs that it advertises, unless its listeners change", () => {
+  const proxy = (url: string) => new Map(Object.entries({ ETCD_PROXY: "on", ETCD_LISTEN_CLIENT_URLS: url }));
+  const existing = proxy("a").set("ETCD_ADVERTISE_CLIENT_URLS", "a");
+  assert.equal(listEdits(existing, proxy("a")).size, 0);
+  assert.equal(listEdits(existing, proxy("b")).get("ETCD_ADVERTISE_CLIENT_URLS"), "");
+});

@@ -51,7 +51,7 @@ export const streamLimits = {
   watchersPerStreamMax: 100_000,
   /** No further requests are read from a stream with this many that wait for a member's response. */
   pendingWatchRequestsMax: 256,
-  pendingRenewalsMax: 1_000,
+  pendingRenewalsMax: 256,
   /** Replaces `pendingRenewalsMax` while the memory budget is short. */
   pendingRenewalsMin: 16,
   /** The interval at which the positions of quiet watchers are updated, so that they stay ahead of compaction. */

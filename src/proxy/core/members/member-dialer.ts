@@ -152,13 +152,20 @@ export class MemberDialer {
         this.links = this.links.filter((other) => other !== link);
         if (this.links.length === 0) this.#failed(dial.url, reason);
       },
+      onSilent: () => this.#probeAll(),
       onDead: (reason) => {
         if (this.links.every(({ liveness }) => liveness.isWaiting)) this.#events.dead(reason);
         else link.connection.destroy(reason);
+        this.#probeAll();
       },
     });
     this.#unclosed.add(link);
     return link;
+  }
+
+  /** Idle connections are not monitored, and would hide that the whole member is silent. */
+  #probeAll(): void {
+    for (const link of this.links) void link.makesProgress();
   }
 
   #opened(link: MemberLink): void {

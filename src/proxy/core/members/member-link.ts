@@ -35,6 +35,7 @@ interface LinkOptions {
   onReady(): void;
   onLeaving(reason: string): void;
   onClosed(): void;
+  onSilent(): void;
   onDead(reason: string): void;
   /** See `ConnectionMonitor`. */
   findHealthy(limit: CallLimit): Promise<MemberLink>;
@@ -56,6 +57,7 @@ export class MemberLink implements MemberConnection {
   receivedBytes = 0;
   /** The value of `receivedBytes` when a probe last found the connection silent. */
   #silentAtBytes = -1;
+  readonly #onSilent: () => void;
   #pingedMs = Number.NEGATIVE_INFINITY;
 
   constructor(socket: Duplex, options: LinkOptions) {
@@ -65,6 +67,7 @@ export class MemberLink implements MemberConnection {
     this.deps = deps;
     this.endpoint = url;
     this.authority = url.startsWith("unix") ? "localhost" : url.trim().replace(/^\w+:\/\/|\/.*/g, "");
+    this.#onSilent = options.onSilent;
     this.lane = options.lane;
     this.hasCommonName = /^CN=/m.test((socket as Partial<TLSSocket>).getX509Certificate?.()?.subject ?? "");
     socket.on("data", (chunk: Buffer) => {
@@ -93,9 +96,11 @@ export class MemberLink implements MemberConnection {
       path: this.path,
       probe: () => this.#probe(),
       probesStreams: true,
-      findHealthy: (limit) => {
+      findHealthy: async (limit) => {
         this.#noteFailedProbe();
-        return options.findHealthy(limit);
+        const healthy = await options.findHealthy(limit);
+        // The member is well and this connection is alive, so it is only busy.
+        return healthy.upstream === this.upstream && !this.isSilent ? this : healthy;
       },
       onClosed() {},
     });
@@ -151,7 +156,9 @@ export class MemberLink implements MemberConnection {
   }
 
   #noteFailedProbe(): void {
-    if (this.liveness.isWaiting && !this.monitor.isUsable) this.#silentAtBytes = this.receivedBytes;
+    if (this.isSilent || !this.liveness.isWaiting || this.monitor.isUsable) return;
+    this.#silentAtBytes = this.receivedBytes;
+    this.#onSilent();
   }
 
   /** The ping tells a dead connection from a member that waits for a quorum. */

@@ -177,8 +177,9 @@ test("an idle proxy sends no requests to members that push, and still leaves one
     ["/cluster", "/cluster?follow&heartbeat"],
     ["/cluster", "/cluster?follow"],
   ]);
-  a.silenceConnections();
-  await pass(4_000);
+  await call(renewal);
+  faults.silent(a);
+  await pass(5_000);
   assert.equal((await call(put)).result, "b");
 });
 
