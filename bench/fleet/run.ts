@@ -1,6 +1,6 @@
-// `run.ts [proxies] [--renew]` prints what idle proxies with TLS cost, and how long their clients wait after a restart of
-// the whole cluster. `--renew` makes all certificates due instead of the restart. Members run from the sources, unless
-// APPLIANCE_TEST_BUILD names a build.
+// `run.ts [proxies] [--renew]` prints what idle proxies with TLS cost, and how long their clients wait after a restart
+// of the whole cluster. `--renew` makes all certificates due instead of the restart. Members run from the sources,
+// unless APPLIANCE_TEST_BUILD names a build.
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { processUsage, readThreadSeconds } from "../usage.ts";

@@ -6,6 +6,7 @@ import {
   type ClientOptions,
   formatUpstreamError,
   type UnaryCaller,
+  withRealMembers,
 } from "../../client/light/index.ts";
 import { includesUrl } from "../../platform/address/index.ts";
 import { formatHexId } from "../../platform/base/index.ts";
@@ -80,7 +81,11 @@ export async function* findSources(
 
 /** @throws {ClientError} */
 export async function queryView(caller: UnaryCaller, options: CallOptions): Promise<ClusterView> {
-  const { header, members } = await caller.unary(MemberList, etcdserverpb.MemberListRequest.create({}), options);
+  const { header, members } = await caller.unary(
+    MemberList,
+    etcdserverpb.MemberListRequest.create({}),
+    withRealMembers(options),
+  );
   return { clusterId: formatHexId(header?.clusterId ?? 0n), members: members.map(toRemembered) };
 }
 

@@ -97,7 +97,7 @@ export async function collectVotes(source: Source, { revision, configured, signa
       failures.add(`${endpoint}: ${formatUpstreamError(error)}`);
     });
   await Promise.all([...configured, ...listClientUrls(view.members, configured)].map(query));
-  // The members may be reachable only through a proxy, which spreads its connections over them.
+  // The members may be reachable only through a proxy, which spreads connections that begin with Status.
   if (!options.signal.aborted) await Promise.all([...voters, ...voters].map(() => query(source.endpoint)));
   return { voters: voters.length, votes: [...votes.values()], failures: [...failures] };
 }

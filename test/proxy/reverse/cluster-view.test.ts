@@ -53,6 +53,15 @@ test("a proxy that advertises itself", async (t) => {
     }
   });
 
+  await t.test("keeps applications on one member, and lets a tool reach each", async () => {
+    const countMembers = async (command: string) => {
+      const outputs = [await ctl(proxy, `${command} -w json`), await ctl(proxy, `${command} -w json`)];
+      return new Set(outputs.map((output) => /"member_id":(\d+)/.exec(output)![1])).size;
+    };
+    await eventually("a tool reaches both members", async () => (await countMembers("endpoint status")) === 2);
+    await eventually("applications reach one", async () => (await countMembers("get k")) === 1);
+  });
+
   await t.test("moves the leader, whichever member it prefers", async () => {
     for (let round = 0; round < 2; round++) {
       const [follower] = await cluster.followers();

@@ -51,6 +51,7 @@ export class MemberPool {
   #retryTimer: Timer | undefined;
   /** The highest log index reported: so far, before this round of polls, and before the previous one. */
   #indexes = { latest: 0, round: 0, previous: 0, roundStartMs: 0 };
+  #turn = 0;
   #states = "";
   #history: History = { revision: 0 };
   #isStopped = false;
@@ -112,6 +113,12 @@ export class MemberPool {
   leaderSession(): ClientSession {
     const leader = this.fit.find(({ state }) => state !== undefined && state.leader === state.memberId);
     return { upstream: leader, isPinned: true };
+  }
+
+  /** A session at each healthy member in turn. */
+  nextSession(): ClientSession {
+    const { fit } = this;
+    return { upstream: fit[this.#turn++ % fit.length] };
   }
 
   /** Calls `onLink` once: with a connection as soon as there is one, or without. @returns a function to cancel */

@@ -63,7 +63,9 @@ export class CallRouter implements RequestHandler {
     stream.memory.isEssential = isEssential;
     if (!stream.memory.tryGrow(callLimits.stateBytes)) return this.#refuse(stream, refusal);
     const { request } = reading;
-    const session = request.method.needsLeader ? this.#options.pool.leaderSession() : this.#sessionOf(stream.peer);
+    const session = request.method.needsLeader
+      ? this.#options.pool.leaderSession()
+      : this.#sessionOf(stream.peer, head.path);
     const start = { client: stream, request, session };
     if (reading.isChecked) return new ReadCheck(start, this.#options, isLast);
     return new ForwardedCall(start, this.#options, isLast);
@@ -75,12 +77,17 @@ export class CallRouter implements RequestHandler {
     return discardingReceiver;
   }
 
-  #sessionOf(peer: Peer): ClientSession {
-    let session = this.#sessions.get(peer);
-    if (session === undefined) {
-      session = { upstream: undefined };
-      this.#sessions.set(peer, session);
-    }
+  /**
+   * A connection that begins with maintenance is a tool's, and such connections are spread over the members. A backup
+   * needs that to compare their hashes. A login may come first, and does not decide.
+   */
+  #sessionOf(peer: Peer, path = ""): ClientSession {
+    const known = this.#sessions.get(peer);
+    if (known !== undefined) return known;
+    const session = path.startsWith("/etcdserverpb.Maintenance/")
+      ? this.#options.pool.nextSession()
+      : { upstream: undefined };
+    if (path !== "/etcdserverpb.Auth/Authenticate") this.#sessions.set(peer, session);
     return session;
   }
 
