@@ -146,7 +146,10 @@ export class MemberDialer {
       upstream: this.#upstream,
       deps: this.#deps,
       findHealthy: this.#events.findHealthy,
-      onClosed: () => this.#unclosed.delete(link),
+      onClosed: () => {
+        this.#unclosed.delete(link);
+        if (!this.#isStopped) link.endBeside();
+      },
       onLeaving: (reason) => {
         if (!this.links.includes(link)) return dial.fail(reason);
         this.links = this.links.filter((other) => other !== link);

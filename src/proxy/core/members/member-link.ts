@@ -2,10 +2,12 @@ import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import {
   type CallLimit,
+  ClientError,
   ConnectionMonitor,
   type ConnectionUse,
   type MemberConnection,
   policyLimits,
+  Status,
 } from "../../../client/policy/index.ts";
 import type { Reservation } from "../../../platform/base/index.ts";
 import { type HeaderPair, Http2ClientConnection } from "../../../wire/http2/index.ts";
@@ -129,11 +131,21 @@ export class MemberLink implements MemberConnection {
   /** Like `use`, for a request on a connection of its own. It is also cancelled if the member is given up. */
   useBeside(use: ConnectionUse): () => void {
     const release = this.use(use);
-    this.upstream.separate.add(use);
+    this.upstream.separate.set(use, this);
     return () => {
       this.upstream.separate.delete(use);
       release();
     };
+  }
+
+  /** Call this when the connection is lost. Nothing monitors the requests beside it any more, so they end soon too. */
+  endBeside(): void {
+    const { separate } = this.upstream;
+    if (separate.size === 0) return;
+    this.deps.clock.after(policyLimits.writeGraceMs, () => {
+      const reason = new ClientError({ code: Status.unavailable, message: "the connection to the member was lost" });
+      for (const [use, link] of [...separate]) if (link === this && use.onStall !== "wait") use.cancel(reason);
+    });
   }
 
   async makesProgress(): Promise<boolean> {

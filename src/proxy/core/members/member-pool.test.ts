@@ -283,3 +283,16 @@ test("lanes have their own connections, and share one during the dial or if the 
     [0, 0, 2, 3, 0],
   );
 });
+
+test("an HTTP request ends soon after the connection that monitors it, unless the proxy has closed that", async (t) => {
+  const { a, pool, pass, connect } = setUp(t);
+  await connect();
+  const cancelled: string[] = [];
+  for (const { dialer, url } of pool.upstreams) {
+    dialer.links[0]!.useBeside({ kind: "stream", onStall: "fail", requestBytes: 0, cancel: () => cancelled.push(url) });
+  }
+  pool.use([["a"]]);
+  a.sockets[0]!.destroy();
+  await pass(2_000);
+  assert.deepEqual(cancelled, ["a"]);
+});

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { ConnectionUse } from "../../../client/policy/index.ts";
+import type { ConnectionUse, MemberConnection } from "../../../client/policy/index.ts";
 import type { Logger } from "../../../platform/base/index.ts";
 import type { Http2Limits, OnInternalError } from "../../../wire/http2/index.ts";
 import type { Health } from "./classify-health.ts";
@@ -39,8 +39,8 @@ export interface Member {
   readonly lendsIdentity: boolean;
   /** The streams that can continue at another member. */
   readonly movables: Set<ConnectionUse>;
-  /** The requests that have connections of their own. */
-  readonly separate: Set<ConnectionUse>;
+  /** The requests that have connections of their own, each with the connection that monitors it. */
+  readonly separate: Map<ConnectionUse, MemberConnection>;
   /** Excludes the member until the next poll. A learner that withholds its status is only noticed by a rejection. */
   markLearner(): void;
 }

@@ -35,7 +35,7 @@ export class Upstream implements Member {
   readonly dialer: MemberDialer;
   readonly tieBreaker: number;
   readonly movables = new Set<ConnectionUse>();
-  readonly separate = new Set<ConnectionUse>();
+  readonly separate: Member["separate"] = new Map();
   /** The shortest time in which it has responded since it connected. */
   roundTripMs: number = Number.POSITIVE_INFINITY;
   readonly #deps: UpstreamDeps;
@@ -138,7 +138,7 @@ export class Upstream implements Member {
   failed(reason: string): void {
     this.dialer.closeAll(reason);
     const error = new ClientError({ code: Status.unavailable, message: reason });
-    for (const use of [...this.separate]) use.cancel(error);
+    for (const use of [...this.separate.keys()]) use.cancel(error);
   }
 
   /** Lets running requests finish, and moves streams to other members. */
