@@ -1,7 +1,7 @@
 // Judges one connection by whether its member makes progress. A host that has lost power closes no connection, and a
 // member that is cut off from its peers still accepts them. So the member is probed, with a request that needs a
 // quorum, whenever something has waited on the connection for a while. An unused connection costs nothing.
-import type { Timer } from "../../platform/base/index.ts";
+import { type Timer, TransientMap } from "../../platform/base/index.ts";
 import { CallLimit, type ClientDeps } from "./call-limit.ts";
 import { ClientError, canceledError, closedError } from "./client-error.ts";
 import { policyLimits } from "./limits.ts";
@@ -46,8 +46,8 @@ export class ConnectionMonitor<C extends MemberConnection> {
   readonly #deps: MonitorDeps;
   /** Ends when the connection is closed. */
   readonly #life: CallLimit;
-  /** The uses, and when each began. */
-  readonly #uses = new Map<ConnectionUse, number>();
+  readonly #uses = new TransientMap<number, { readonly use: ConnectionUse; readonly beganMs: number }>();
+  #nextUseId = 0;
   #health: Health = "healthy";
   #probe: Promise<void> | undefined;
   #check:
@@ -71,10 +71,11 @@ export class ConnectionMonitor<C extends MemberConnection> {
   /** @returns a function to call when the use has ended */
   add(use: ConnectionUse): () => void {
     const nowMs = this.#deps.deps.monotonicMs();
-    this.#uses.set(use, nowMs);
+    const id = this.#nextUseId++;
+    this.#uses.add(id, { use, beganMs: nowMs });
     this.#schedule(nowMs + this.#intervalMs(use));
     return () => {
-      if (!this.#uses.delete(use) || this.#uses.size > 0) return;
+      if (!this.#uses.delete(id) || this.#uses.size > 0) return;
       this.#stopCheck();
       if (this.#isRetired) this.close();
     };
@@ -139,7 +140,7 @@ export class ConnectionMonitor<C extends MemberConnection> {
   async #detectSilence(limit: CallLimit, onVerdict: () => void): Promise<void> {
     const { path } = this.#deps;
     let waitMs = path.silenceMs;
-    for (const { requestBytes } of this.#uses.keys()) waitMs += requestBytes / policyLimits.slowLinkBytesPerMs;
+    for (const { use } of this.#uses.values()) waitMs += use.requestBytes / policyLimits.slowLinkBytesPerMs;
     for (let isBusy = true; isBusy; waitMs = path.silenceMs) {
       const { receivedBytes } = this.connection;
       await limit.pause(waitMs);
@@ -161,7 +162,7 @@ export class ConnectionMonitor<C extends MemberConnection> {
 
   #nextDueMs(): number {
     let dueMs = Number.POSITIVE_INFINITY;
-    for (const [use, beganMs] of this.#uses) {
+    for (const { use, beganMs } of this.#uses.values()) {
       const sinceMs = Math.max(beganMs, this.#checkedMs, use.kind === "stream" ? this.#progressMs : beganMs);
       dueMs = Math.min(dueMs, sinceMs + this.#intervalMs(use));
     }
@@ -213,6 +214,8 @@ export class ConnectionMonitor<C extends MemberConnection> {
   #cancel(action: StallAction): void {
     const { endpoint } = this.connection;
     const reason = new ClientError({ code: Status.unavailable, message: `${endpoint} makes no progress`, endpoint });
-    for (const use of [...this.#uses.keys()]) if (use.onStall === action) use.cancel(reason);
+    for (const [id, { use }] of [...this.#uses]) {
+      if (use.onStall === action && this.#uses.get(id) !== undefined) use.cancel(reason);
+    }
   }
 }

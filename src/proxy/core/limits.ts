@@ -40,8 +40,9 @@ export const upstreamLimits = {
 export const streamLimits = {
   /** While a client's connection holds more than this, its new calls use a bulk connection to the member. */
   lightClientBytesMax: 256 * kib,
-  /** The memory overhead of a call to a member and of a watcher, excluding their messages. */
+  /** The memory overhead of a call to a member, of a watch stream and of a watcher, excluding their messages. */
   callBytes: 4 * kib,
+  watchStreamBytes: 7 * kib,
   watcherBytes: 1_000,
   /** Larger responses wait for memory before they are read, or pass in pieces. */
   smallResponseBytes: 16 * kib,

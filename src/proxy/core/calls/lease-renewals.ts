@@ -1,5 +1,5 @@
 // Each renewal is a call of its own to a member, so it fails over like a read.
-import { type Clock, Queue } from "../../../platform/base/index.ts";
+import { type Clock, Queue, TransientMap } from "../../../platform/base/index.ts";
 import { type BidiCall, type ServerCall, type ServiceMethod, streaming } from "../../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { streamLimits } from "../limits.ts";
@@ -28,7 +28,7 @@ export class SharedRenewals {
   readonly #clock: Clock;
   readonly #intervalMs: number;
   /** `done` resolves when the next renewal may begin. Requests that arrive until then share `next`. */
-  readonly #leases = new Map<string, { readonly done: Promise<unknown>; next?: Promise<Buffer> }>();
+  readonly #leases = new TransientMap<string, { readonly done: Promise<unknown>; next?: Promise<Buffer> }>();
 
   constructor(clock: Clock, intervalMs: number) {
     this.#clock = clock;
@@ -46,7 +46,8 @@ export class SharedRenewals {
     const response = send();
     const pause = this.#intervalMs > 0 && new Promise<void>((resolve) => this.#clock.after(this.#intervalMs, resolve));
     const done = Promise.allSettled([response, pause]);
-    this.#leases.set(key, { done });
+    this.#leases.delete(key);
+    this.#leases.add(key, { done });
     void done.then(() => this.#leases.get(key)?.next === undefined && this.#leases.delete(key));
     return response;
   }

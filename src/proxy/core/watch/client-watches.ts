@@ -87,7 +87,7 @@ class ClientWatches implements WatcherClient {
       respond: (header) => this.#respond({ header, watchId: noWatchId }),
     });
     this.#timer = this.#refreshLater();
-    call.memory.charge(streamLimits.callBytes);
+    call.memory.charge(streamLimits.watchStreamBytes);
     deps.pool.compactionListeners.add(this.#onCompaction);
     call.sendHead();
     call.onMessage((request) => this.#onRequest(request));
