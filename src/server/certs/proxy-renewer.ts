@@ -18,7 +18,7 @@ interface RenewerDeps extends Pick<PeerRoutes, "env"> {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Has the client URLs of the members that can serve now. */
-  readonly proxy: { readonly members: readonly string[]; trustDigestAt?(url: string): string | undefined };
+  readonly proxy: { readonly members: readonly string[]; trustDigestAt(url: string): string | undefined };
   readonly tls: { readonly http1: PeerRoutes["tls"]; reload(): Promise<void> };
 }
 
@@ -118,7 +118,7 @@ export class ProxyRenewer {
     const { proxy } = this.#deps;
     return proxy.members
       .filter((url) => url.startsWith("https:"))
-      .map((url) => ({ url, trustDigest: proxy.trustDigestAt?.(url), rank: hash("sha256", this.#name + url) }))
+      .map((url) => ({ url, trustDigest: proxy.trustDigestAt(url), rank: hash("sha256", this.#name + url) }))
       .sort((a, b) => Number(!a.trustDigest) - Number(!b.trustDigest) || (a.rank < b.rank ? -1 : 1));
   }
 
