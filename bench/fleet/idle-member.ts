@@ -1,4 +1,4 @@
-// `idle-member.ts [proxies]` prints what the connections of idle proxies cost one of three members. The clients only
+// `idle-member.ts [--scale N]` prints what N times 5,000 idle proxies cost one of three members. The clients only
 // follow the reports and discard them, so two cores can run more of them than of the simulated proxies of run.ts.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -7,10 +7,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import { applianceVersion, proxyField } from "../../src/platform/base/index.ts";
 import { clusterReportPath, pushLimits } from "../../src/wire/http/index.ts";
+import { options } from "../options.ts";
 import { withTlsCluster } from "../tls.ts";
 import { usageSince } from "../usage.ts";
 
-const size = Number(process.argv[2] ?? 5_000);
+const size = Math.round(5_000 * options.scale);
 const members = 3;
 const concurrentDials = 50;
 

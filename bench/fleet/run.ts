@@ -1,6 +1,6 @@
-// `run.ts [proxies] [--renew]` prints what idle proxies with TLS cost, and how long their clients wait after a restart
-// of the whole cluster. `--renew` makes all certificates due instead of the restart. Members run from the sources,
-// unless APPLIANCE_TEST_BUILD names a build.
+// `run.ts [proxies] [--restart] [--renew]` prints what idle proxies with TLS cost. The options add a restart of the
+// whole cluster, and a renewal of all certificates. Members run from the sources, unless APPLIANCE_TEST_BUILD names a
+// build.
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { processUsage, readThreadSeconds } from "../usage.ts";
@@ -26,7 +26,8 @@ async function reportTime(what: string, work: () => Promise<unknown>): Promise<v
   console.log(`${what}: ${((performance.now() - startMs) / 1_000).toFixed(1)} s; ${own}`);
 }
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { renew: { type: "boolean" } } });
+const options = { restart: { type: "boolean" }, renew: { type: "boolean" } } as const;
+const { values, positionals } = parseArgs({ allowPositionals: true, options });
 const size = Number(positionals[0] ?? 200);
 await using cleanup = new AsyncDisposableStack();
 const fleet = await Fleet.create({ after: (end) => cleanup.defer(async () => void (await end())) }, size);
@@ -43,7 +44,7 @@ for (const [at, { cpuMs, mib }] of members.entries()) {
 console.log(`connected proxies: ${await fleet.countConnected()}`);
 if (values.renew) await reportTime("renewal", () => fleet.renewAll());
 console.log(terms.join() === (await fleet.readTerms()).join() ? "no election" : "an election took place");
-if (!values.renew) {
+if (values.restart) {
   await fleet.startApplications();
   await reportTime("restart of the cluster", async () => console.log(`elections: ${await fleet.restartCluster()}`));
   console.log(`members' CPU time since: ${fleet.memberPids.map((pid) => processUsage(pid).cpuSeconds).join(", ")} s`);
