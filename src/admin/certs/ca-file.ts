@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { type DataDirLock, readTrusted, tryLock } from "../../platform/host/index.ts";
+import { type DataDirLock, pathExists, readTrusted, tryLock } from "../../platform/host/index.ts";
 import { AdminError, ioFailure } from "../error.ts";
 import { type CaState, parseCaState } from "./ca-state.ts";
 import type { FileWriter } from "./file-writer.ts";
@@ -29,6 +29,11 @@ export class CaFile {
   constructor(place: CaPlace) {
     this.place = place;
     this.path = join(place.directory, caFileName);
+  }
+
+  /** Does not parse the file, which may have megabytes. If it is inaccessible, `read` reports why. */
+  exists(): Promise<boolean> {
+    return pathExists(this.path).catch(async () => (await this.read()) !== undefined);
   }
 
   /** Returns undefined if the file does not exist. No lock is needed, because the file is replaced atomically. */

@@ -2,7 +2,6 @@
 // replaced atomically, so a crash leaves the state before or after a command.
 
 import { hash, type KeyObject, X509Certificate } from "node:crypto";
-import { pathExists } from "../../platform/host/index.ts";
 import { isMachineId } from "../../platform/tls/index.ts";
 import { AdminError } from "../error.ts";
 import { CaFile, type CaPlace } from "./ca-file.ts";
@@ -56,8 +55,7 @@ export class Ca {
   /** Locks the CA until `close`. @throws {AdminError} */
   static async open(place: CaPlace, { now, ifMissing }: OpenOptions): Promise<Ca> {
     const file = new CaFile(place);
-    // A large file is not parsed twice. The read here only tells a missing file from an inaccessible one.
-    if (ifMissing === undefined && !(await pathExists(file.path)) && (await file.read()) === undefined) {
+    if (ifMissing === undefined && !(await file.exists())) {
       const advice = "create one with etcdctl certs init, or use --ca-dir";
       throw new AdminError(`there is no CA in ${place.directory}: ${advice}`);
     }
