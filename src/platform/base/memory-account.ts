@@ -236,7 +236,7 @@ export class MemoryAccount implements MemoryHolder {
 
   /**
    * Predicts whether the connection's next request is essential. Both open calls and the latest call count, because a
-   * client renews leases on one stream, while a gRPC proxy starts a new call for each renewal.
+   * client renews leases on one stream, while a proxy starts a new call for each renewal.
    */
   get isEssential(): boolean {
     return this.essentialCalls > 0 || this.wasLastEssential;
