@@ -10,7 +10,7 @@ import { saveSnapshotFile } from "../snapshot-file.ts";
 import type { BackupDirectory } from "./backup-directory.ts";
 import { type BackupTarget, describeRejection, findSources, type Source } from "./find-sources.ts";
 import { snapshotAttemptsMax } from "./limits.ts";
-import { type Comparison, collectVotes, compareWithMajority, type Hash } from "./majority-hash.ts";
+import { type Comparison, compareWithMajority } from "./majority-hash.ts";
 import { type StoreLog, unlessAborted } from "./operation.ts";
 
 interface DownloadOptions {
@@ -73,15 +73,23 @@ async function downloadAndCompare(
   for (let attempt = 1; ; attempt++) {
     await actAs(directory.owner, () => rm(directory.unverified, { force: true }));
     const sizeBytes = await downloadFrom(source, directory, signal);
-    const own = await unlessAborted(hashSnapshot(directory), signal);
-    const votes = await collectVotes(source, { revision: own.hashRevision, configured, signal });
+    const {
+      hash: value,
+      compactRevision,
+      hashRevision: revision,
+    } = await unlessAborted(hashSnapshot(directory), signal);
+    const comparison = await compareWithMajority(source, {
+      own: { value, compactRevision },
+      revision,
+      configured,
+      signal,
+    });
     if (signal.aborted) throw new Error("interrupted");
-    const comparison = compareWithMajority(own, votes);
     if (comparison.kind !== "compacted" || attempt === snapshotAttemptsMax) return { sizeBytes, comparison };
   }
 }
 
-async function hashSnapshot({ owner, unverified }: BackupDirectory): Promise<Hash & { readonly hashRevision: number }> {
+async function hashSnapshot({ owner, unverified }: BackupDirectory) {
   const { hashOfFile, openSnapshot } = await import("../../store/datadir/index.ts");
   return actAs(owner, async () => {
     const file = await openSnapshot(unverified);

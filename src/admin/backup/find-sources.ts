@@ -6,19 +6,15 @@ import {
   type ClientOptions,
   formatUpstreamError,
   type UnaryCaller,
-  withRealMembers,
 } from "../../client/light/index.ts";
 import { includesUrl } from "../../platform/address/index.ts";
 import { formatHexId } from "../../platform/base/index.ts";
 import { readRecordedMembers } from "../../platform/host/index.ts";
-import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { AdminError } from "../error.ts";
 import type { PortableSettings } from "../init/operator-settings.ts";
+import { fetchMembers, findReadError } from "../observe/members.ts";
 import { type ClusterState, type ClusterView, type RememberedMember, recallCluster } from "./state-files.ts";
-
-const { Range } = services["etcdserverpb.KV"];
-const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** Attempts at one endpoint before the next one is tried. */
 const attemptsMax = 3;
@@ -81,11 +77,7 @@ export async function* findSources(
 
 /** @throws {ClientError} */
 export async function queryView(caller: UnaryCaller, options: CallOptions): Promise<ClusterView> {
-  const { header, members } = await caller.unary(
-    MemberList,
-    etcdserverpb.MemberListRequest.create({}),
-    withRealMembers(options),
-  );
+  const { header, members } = await fetchMembers(caller, options);
   return { clusterId: formatHexId(header?.clusterId ?? 0n), members: members.map(toRemembered) };
 }
 
@@ -167,24 +159,11 @@ async function probe({ clientOptions, options }: ConnectOptions, endpoint: strin
   };
   const connect = { clientOptions: own, options };
   const query = async (caller: UnaryCaller): Promise<Source> => {
-    const failure = await checkQuorum(caller, { ...options, signal });
+    const error = await findReadError(caller, { ...options, signal });
     const view = await queryView(caller, { ...options, signal }).catch(ignoreClientError);
-    return { endpoint, connect, view, failure };
+    return { endpoint, connect, view, failure: error && describeInnermost(error) };
   };
   return withEndpoint(connect, endpoint, query);
-}
-
-/** @returns why a linearizable read failed; undefined if it succeeded */
-export async function checkQuorum(caller: UnaryCaller, options: CallOptions): Promise<string | undefined> {
-  try {
-    await caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof ClientError)) throw error;
-    const reason = describeInnermost(error);
-    // A permission error also proves that there is a quorum.
-    return reason.includes("permission denied") ? undefined : reason;
-  }
 }
 
 export function ignoreClientError(error: unknown): undefined {

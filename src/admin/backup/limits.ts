@@ -24,8 +24,6 @@ export const leaseRequestsMax = 100;
 
 /** A timestamp that is more than this far ahead of this machine's clock is attributed to a wrong clock. */
 export const clockErrorMsMax = 60_000;
-/** The timeout of a HashKV request. It is long because the member reads its whole database. */
-export const hashMsMax = 600_000;
 /** The maximum number of snapshots to take from one member while compactions prevent comparing the hashes. */
 export const snapshotAttemptsMax = 3;
 

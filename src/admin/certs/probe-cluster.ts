@@ -4,15 +4,13 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ClientOptions, LightClient, withRealMembers } from "../../client/light/index.ts";
+import { type ClientOptions, LightClient } from "../../client/light/index.ts";
 import { CertificateError } from "../../platform/x509/index.ts";
-import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
+import { fetchMembers } from "../observe/members.ts";
 import { pollUntil } from "../poll.ts";
 import type { Ca } from "./ca.ts";
-
-const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** Members get and read new files within two seconds. */
 const reloadTimeoutMs = 5_000;
@@ -112,8 +110,7 @@ async function listMembers(options: ClientOptions): Promise<MemberEndpoint[]> {
   const list = async () => {
     const client = new LightClient(options);
     try {
-      const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      return await client.unary(MemberList, request, withRealMembers({ timeoutMs: requestTimeoutMs }));
+      return await fetchMembers(client, { timeoutMs: requestTimeoutMs, linearizable: true });
     } finally {
       client.close();
     }

@@ -13,12 +13,12 @@ test("hashes are compared at a newer revision after a compaction has passed the 
   const { endpoint } = await FakeServer.start(t, [
     unaryHandler(Status, getStatus),
     unaryHandler(HashKV, () => {
-      const response = HashKVResponse.create({ hash: 1, compactRevision });
+      const response = HashKVResponse.create({ header: getStatus().header, hash: 1, compactRevision });
       [revision, compactRevision] = [9, 8];
       return response;
     }),
   ]);
   const access = new ClusterAccess({ clientOptions: { endpoints: [endpoint] }, options: { timeoutMs: 30_000 } });
   const member = { shown: "m1", endpoint, status: getStatus() } as MemberReport;
-  assert.equal(await access.compareHashes(member, member), 9);
+  assert.equal(await access.requireSameData([member, member], 30_000), 9);
 });

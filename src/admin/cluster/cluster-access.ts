@@ -2,16 +2,18 @@
 
 import { ClientError, formatUpstreamError, type UnaryCaller, withRealMembers } from "../../client/light/index.ts";
 import { urlHost } from "../../platform/address/index.ts";
+import { judgeHashes } from "../../platform/base/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
+import { fetchHashes } from "../observe/hashes.ts";
 import { pollUntil } from "../poll.ts";
 import { findRelease, readMetrics } from "../server-metrics.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
-const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
+const { Alarm, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
 
 /** Transient errors: an election, or members connected for less than five seconds. */
 const transientError =
@@ -305,27 +307,26 @@ export class ClusterAccess {
     });
   }
 
-  /** Compares two members at one revision. @throws {AdminError} if their data differ */
-  async compareHashes(one: MemberReport, other: MemberReport): Promise<number> {
-    const getRevision = async ({ endpoint }: MemberReport) =>
-      (await this.callAt(endpoint!, Status, etcdserverpb.StatusRequest.create())).header!.revision;
-    const { revision, isSame } = await pollUntil({
-      what: `${one.shown} and ${other.shown} to report their hashes`,
-      timeoutMs: 60_000,
+  /** @returns the revision at which these voters have the same data @throws {AdminError} if their data differ */
+  requireSameData(voters: readonly MemberReport[], timeoutMs: number): Promise<number> {
+    const name = (some: readonly MemberReport[]) => some.map(({ shown }) => shown).join(" and ");
+    const refresh = async (one: MemberReport) => ({
+      ...one,
+      status: await this.callAt(one.endpoint!, Status, etcdserverpb.StatusRequest.create()),
+    });
+    return pollUntil({
+      what: `${name(voters)} to report their hashes`,
+      timeoutMs,
       poll: async () => {
         // Each attempt chooses its own revision, because a compaction may have removed the previous one.
-        const common = Math.min(...(await Promise.all([one, other].map(getRevision))));
-        const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(common) });
-        const [a, b] = await Promise.all([one, other].map(({ endpoint }) => this.callAt(endpoint!, HashKV, request)));
-        // If only one member has applied a compaction, the hashes are not comparable, so the poll is repeated.
-        return a!.compactRevision === b!.compactRevision
-          ? { revision: common, isSame: a!.hash === b!.hash }
-          : undefined;
+        const { revision, hashes } = await fetchHashes(this.#connect, await Promise.all(voters.map(refresh)));
+        const { differing, isComplete } = judgeHashes(hashes, hashes.length);
+        if (differing.length > 0)
+          throw new AdminError(`${name(differing)} have different data at revision ${revision}: see etcdctl doctor`);
+        if (isComplete) return revision;
+        throw hashes.find(({ error }) => error)?.error ?? new Error("their compact revisions differ");
       },
     });
-    if (isSame) return revision;
-    const text = `${one.shown} and ${other.shown} have different data at revision ${revision}`;
-    throw new AdminError(`${text}: see etcdctl doctor`);
   }
 }
 

@@ -1,5 +1,6 @@
 // Progress of a rolling restart, so that an interrupted one can resume. The file holds the start time of each member's
-// process at the beginning. A member with a different start time has been restarted since.
+// process at the beginning. A member with a different start time has been restarted since, but perhaps
+// not checked.
 
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { homedir } from "node:os";
@@ -49,7 +50,7 @@ export class RestartProgress {
     return this.#begun.at;
   }
 
-  isDone(id: bigint, startedAtSeconds: number): boolean {
+  isRestarted(id: bigint, startedAtSeconds: number): boolean {
     const before = this.#begun.startedAt[id.toString(16)];
     return before !== undefined && before !== startedAtSeconds;
   }

@@ -36,14 +36,15 @@ export async function planRestart(access: ClusterAccess, options: RestartOptions
   const clusterId = members[0]!.status!.header!.clusterId;
   const times = new Map(members.map(({ id, process }) => [id, process.startedAtSeconds]));
   const progress = await RestartProgress.open(options, clusterId, times);
-  const isDone = ({ id, process }: Running) => progress.isDone(id, process.startedAtSeconds);
-  const left = leaderLast(members.filter((member) => !isDone(member)));
-  const notes = [
-    ...(progress.isContinued ? [formatResumeNote(progress, members.filter(isDone))] : []),
-    ...quorumLossNotes(members),
-  ];
+  const restarted = members.filter(({ id, process }) => progress.isRestarted(id, process.startedAtSeconds));
+  const left = leaderLast(members.filter((member) => !restarted.includes(member)));
+  const notes = [...(progress.isContinued ? [formatResumeNote(progress, restarted)] : []), ...quorumLossNotes(members)];
   const context = { access, restarter, timeoutMs: options.waitMs };
   const steps = left.map((member) => restartStep(member, context));
+  // The interrupted command may have ended before a comparison, or because of one.
+  if (restarted.length > 0) {
+    steps.unshift({ text: "compare the members' data", run: () => compareData([...restarted, ...left], context) });
+  }
   const [first, ...others] = steps;
   const begin = async (reporter: Reporter) => {
     await progress.save();
@@ -82,7 +83,7 @@ function leaderLast(members: readonly Running[]): readonly Running[] {
 
 function formatResumeNote({ begunAt }: RestartProgress, done: readonly MemberReport[]): string {
   const names = done.length === 0 ? "none" : done.map(({ name }) => name).join(", ");
-  return `resuming the restart that began at ${begunAt}; already done: ${names}`;
+  return `resuming the restart that began at ${begunAt}; already restarted: ${names}`;
 }
 
 /** Warns that with one or two voters, a restart loses the quorum and writes wait. */
@@ -140,9 +141,21 @@ async function restartOne(member: Running, context: Context & { readonly reporte
   if (problem !== undefined) {
     throw new AdminError(`${problem}; the others were not restarted`);
   }
-  const other = after.find(({ id }) => id !== member.id);
-  const same = other && `same data as ${other.name} at revision ${await access.compareHashes(returned, other)}`;
+  const other = after.find(({ id, isLearner }) => id !== member.id && !isLearner);
+  const same = other && (await compareData([returned, other], context));
   const took = `back after ${formatGoDuration(Math.round(tookMs))}`;
   const release = process.release === undefined ? version : `${process.release} (etcd ${version})`;
   return [took, `version ${release}`, ...(same === undefined ? [] : [same])].join(", ");
+}
+
+/** Learners are left out, because they reject HashKV. @throws {AdminError} if the data differ */
+async function compareData(
+  members: readonly MemberReport[],
+  { access, timeoutMs }: Context,
+): Promise<string | undefined> {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  if (voters.length < 2) return undefined;
+  const [first, ...others] = voters.map(({ name }) => name);
+  const revision = await access.requireSameData(voters, timeoutMs);
+  return `${first} has the same data as ${others.join(", ")} at revision ${revision}`;
 }

@@ -175,10 +175,9 @@ function hashesOf(values: readonly number[], compacted: readonly number[] = []):
   const hashes = values.map((hash, n) => ({
     memberId: BigInt(n + 1),
     endpoint: "abc"[n]!,
-    hash,
-    compactRevision: compacted[n] ?? 0,
+    hash: { value: hash, compactRevision: compacted[n] ?? 0 },
   }));
-  return { revision: 9, hashes, failure: undefined };
+  return { revision: 9, hashes };
 }
 
 test("a hash is blamed only if a majority with the same compact revision has another", () => {

@@ -3,6 +3,7 @@
 import { canonicalHost, formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import type { Hashes } from "../observe/hashes.ts";
 import type { Metrics } from "../server-metrics.ts";
 
 /** The responses of one server; a field is undefined if its request failed. */
@@ -28,19 +29,7 @@ export interface ServerFacts {
   readonly certificateEnd: Date | undefined;
 }
 
-export interface MemberHash {
-  readonly memberId: bigint;
-  readonly endpoint: string;
-  readonly hash: number;
-  readonly compactRevision: number;
-}
-
-export interface HashFacts {
-  readonly revision: number;
-  readonly hashes: readonly MemberHash[];
-  /** The first error of a HashKV request, if any failed. */
-  readonly failure: string | undefined;
-}
+export type HashFacts = Hashes<Pick<ServerFacts, "endpoint" | "memberId">>;
 
 export interface ClusterFacts {
   readonly now: Date;

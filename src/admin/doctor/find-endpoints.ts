@@ -1,9 +1,7 @@
-import { ClientError, withRealMembers } from "../../client/light/index.ts";
-import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { ClientError } from "../../client/light/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { fetchPage } from "../fetch-page.ts";
-
-const { MemberList } = services["etcdserverpb.Cluster"];
+import { fetchMembers } from "../observe/members.ts";
 
 /**
  * Returns the client URLs of all members, even without a quorum. If no member lists them, it returns the given
@@ -24,10 +22,9 @@ interface Listed {
 }
 
 async function listAt(connect: ConnectOptions, endpoint: string): Promise<Listed | undefined> {
-  const request = etcdserverpb.MemberListRequest.create();
   try {
     const { header, members } = await withEndpoint(connect, endpoint, (caller) =>
-      caller.unary(MemberList, request, withRealMembers(connect.options)),
+      fetchMembers(caller, connect.options),
     );
     return { term: Number(header?.raftTerm ?? 0), urls: members.flatMap(({ clientUrls }) => clientUrls) };
   } catch (error) {

@@ -2,13 +2,11 @@
 import { isDataProblem } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
+import { fetchHashes } from "../observe/hashes.ts";
 import { type ClusterFacts, type HashFacts, hasCondition, isMember, type ServerFacts } from "./facts.ts";
 import { type QueryDeps, queryServer, settle } from "./query-server.ts";
 
-const { Alarm, HashKV } = services["etcdserverpb.Maintenance"];
-
-/** HashKV needs a long timeout because the member reads its whole store. */
-const hashTimeoutMsMin = 60_000;
+const { Alarm } = services["etcdserverpb.Maintenance"];
 
 export interface GatherOptions extends QueryDeps {
   /** The servers to examine. */
@@ -39,7 +37,7 @@ export async function gatherFacts(options: GatherOptions): Promise<ClusterFacts>
     alarms ??= await fetchAlarms(servers, connect);
   }
   const members = findMembers(servers);
-  const hashes = options.comparesHashes || isCorrupt() ? await fetchHashes(servers, connect) : undefined;
+  const hashes = options.comparesHashes || isCorrupt() ? await hashWitnesses(servers, connect) : undefined;
   return { now: options.now(), servers, members, alarms, hashes };
 }
 
@@ -76,24 +74,9 @@ async function fetchAlarms(servers: readonly ServerFacts[], connect: ConnectOpti
   return undefined;
 }
 
-/** Hashes the members that are up to date, at the latest revision that all of them have. */
-async function fetchHashes(servers: readonly ServerFacts[], connect: ConnectOptions): Promise<HashFacts | undefined> {
+async function hashWitnesses(servers: readonly ServerFacts[], connect: ConnectOptions): Promise<HashFacts | undefined> {
   const current = servers.filter((server) => isWitness(server) && !server.isProxy && server.status?.header);
-  const headers = current.map(({ status, endpoint }) => ({ ...status!.header!, endpoint }));
-  const byId = new Map(headers.map(({ memberId, endpoint }) => [memberId, endpoint]));
-  if (byId.size < 2 || new Set(headers.map(({ clusterId }) => clusterId)).size > 1) return undefined;
-  const revision = Math.min(...headers.map((header) => header.revision));
-  const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
-  const options = { ...connect.options, timeoutMs: Math.max(connect.options.timeoutMs ?? 0, hashTimeoutMsMin) };
-  const outcomes = await Promise.all(
-    [...byId].map(async ([memberId, endpoint]) => ({
-      memberId,
-      endpoint,
-      ...(await withEndpoint(connect, endpoint, (caller) => settle(caller.unary(HashKV, request, options)))),
-    })),
-  );
-  const hashes = outcomes.flatMap(({ memberId, endpoint, response }) =>
-    response ? [{ memberId, endpoint, hash: response.hash, compactRevision: Number(response.compactRevision) }] : [],
-  );
-  return { revision, hashes, failure: outcomes.find(({ failure }) => failure !== undefined)?.failure };
+  const byId = new Map(current.map((server) => [server.memberId, server]));
+  if (byId.size < 2 || new Set(current.map(({ status }) => status!.header!.clusterId)).size > 1) return undefined;
+  return fetchHashes(connect, [...byId.values()]);
 }

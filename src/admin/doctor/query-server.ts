@@ -1,5 +1,5 @@
 // Everything that doctor requests from one endpoint.
-import { ClientError, formatUpstreamError, parseEndpoint, withRealMembers } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, parseEndpoint } from "../../client/light/index.ts";
 import {
   type ConditionReport,
   conditionsPath,
@@ -11,11 +11,10 @@ import {
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withCaller } from "../connection.ts";
 import { fetchPage, type Page } from "../fetch-page.ts";
+import { fetchMembers, findReadError } from "../observe/members.ts";
 import { parseMetrics } from "../server-metrics.ts";
 import type { ServerFacts } from "./facts.ts";
 
-const { MemberList } = services["etcdserverpb.Cluster"];
-const { Range } = services["etcdserverpb.KV"];
 const { Status } = services["etcdserverpb.Maintenance"];
 
 export interface QueryDeps {
@@ -31,7 +30,7 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
   const { clientOptions, options } = connect;
   const get: Get = (path) =>
     fetchPage({ ...clientOptions, endpoints: [endpoint] }, { path, timeoutMs: options.timeoutMs || 5_000 });
-  const [{ status, list, read }, page, reported] = await Promise.all([
+  const [{ status, list, readFailure }, page, reported] = await Promise.all([
     callServer(endpoint, connect),
     fetchMetrics(get, now),
     fetchConditions(get).catch(() => ({ conditions: [] }) as Reported),
@@ -46,14 +45,12 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
     memberId: isProxy ? undefined : (status.response?.header?.memberId ?? reported.memberId),
     status: status.response,
     failure: status.failure,
-    readFailure: lateRejections.some((text) => read.failure?.includes(text)) ? undefined : read.failure,
+    // A member reports the alarm only after a quorum has confirmed the read.
+    readFailure: readFailure?.includes(etcdErrors.Corrupt.message) ? undefined : readFailure,
     members: list.response?.members ?? reported.members,
     conditions: conditions.map((condition) => ({ ...condition, about: endpoint })),
   };
 }
-
-/** A read gets these errors only after a quorum has confirmed it. */
-const lateRejections = [etcdErrors.PermissionDenied.message, etcdErrors.Corrupt.message];
 
 /** These login errors abort doctor. Any other is a finding, since a login needs a quorum and free disk space. */
 const credentialErrors: readonly number[] = [
@@ -65,17 +62,16 @@ const credentialErrors: readonly number[] = [
 function callServer(endpoint: string, connect: ConnectOptions) {
   const { options } = connect;
   return withCaller(connect, [endpoint], async (caller) => {
-    const [status, list, read] = await Promise.all([
+    const [status, list, readError] = await Promise.all([
       settle(caller.unary(Status, etcdserverpb.StatusRequest.create(), options)),
-      settle(caller.unary(MemberList, etcdserverpb.MemberListRequest.create(), withRealMembers(options))),
-      // The key need not exist.
-      settle(caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options)),
+      settle(fetchMembers(caller, options)),
+      findReadError(caller, options),
     ]);
-    return { status, list, read };
+    return { status, list, readFailure: readError && formatUpstreamError(readError) };
   }).catch((error: Error) => {
     if (!(error.cause instanceof ClientError) || credentialErrors.includes(error.cause.code)) throw error;
     const failed = { response: undefined, failure: error.message };
-    return { status: failed, list: failed, read: failed };
+    return { status: failed, list: failed, readFailure: error.message };
   });
 }
 

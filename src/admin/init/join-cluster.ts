@@ -4,9 +4,10 @@ import { includesUrl, isLoopback, urlHost } from "../../platform/address/index.t
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withCaller } from "../connection.ts";
 import { AdminError } from "../error.ts";
+import { fetchMembers } from "../observe/members.ts";
 import { type JoinPlan, url } from "./plan.ts";
 
-const { MemberAdd, MemberList } = services["etcdserverpb.Cluster"];
+const { MemberAdd } = services["etcdserverpb.Cluster"];
 
 export interface Joined {
   /** `name=URL,name=URL`, including this member. */
@@ -20,8 +21,7 @@ export async function joinCluster(connect: ConnectOptions, plan: JoinPlan): Prom
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
   const { options } = connect;
   return withCaller(connect, connect.clientOptions.endpoints, async (caller) => {
-    const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-    const { members } = await caller.unary(MemberList, request, options);
+    const { members } = await fetchMembers(caller, { ...options, linearizable: true });
     rejectUnreachable(plan, members);
     const isListed = members.some(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
     if (isListed || !plan.add) return buildInitialCluster(plan, { members, peerUrl });

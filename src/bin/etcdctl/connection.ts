@@ -1,4 +1,5 @@
 import { type ConnectOptions, withAuthenticated, withCaller } from "../../admin/connection.ts";
+import { fetchMembers } from "../../admin/observe/members.ts";
 import type { Client } from "../../client/core/index.ts";
 import {
   ClientError,
@@ -10,7 +11,6 @@ import {
   type TlsOptions,
   tlsOfFlags,
   type UnaryCaller,
-  withRealMembers,
 } from "../../client/light/index.ts";
 import { formatGoDuration, redactFlagValue } from "../../platform/base/index.ts";
 import {
@@ -26,11 +26,8 @@ import {
   readEnvironment,
   TextOutput,
 } from "../../platform/cli/index.ts";
-import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type EndpointDefaults, settingsFileVariable, useAdminIdentity } from "./admin-identity.ts";
 import type { Output } from "./print.ts";
-
-const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** The command line's settings for servers and output. */
 export interface CommandConfig extends ConnectOptions {
@@ -126,8 +123,7 @@ export async function clusterEndpoints(flags: FlagValues, setting: CommandConfig
   if (!flags.bool("cluster")) return endpoints;
   return withCaller(setting, endpoints, async (caller) => {
     try {
-      const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      const { members } = await caller.unary(MemberList, request, withRealMembers(setting.options));
+      const { members } = await fetchMembers(caller, { ...setting.options, linearizable: true });
       return members.flatMap(({ clientUrls }) => clientUrls);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;

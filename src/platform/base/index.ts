@@ -14,6 +14,7 @@ export * from "./go-duration.ts";
 export * from "./go-json.ts";
 export * from "./go-quote.ts";
 export * from "./grpc-status.ts";
+export * from "./hash-verdict.ts";
 export * from "./holding.ts";
 export * from "./human-bytes.ts";
 export * from "./identifier.ts";

@@ -36,7 +36,7 @@ test("members restart one by one under load, also after an interruption at each 
     for (const step of [1, 2]) await operator.killAtStep(step, ...restart, "--yes");
     const { exit, stdout, stderr } = await operator.run(...restart, "--yes");
     assert.equal(exit, 0, stderr + stdout);
-    assert.match(stdout, /resuming the restart that began at .*; already done: /);
+    assert.match(stdout, /resuming the restart that began at .*; already restarted: /);
     assert.match(stdout, /same data as m\d at revision \d+\nDone\n$/);
     assert.ok(pids(cluster).every((pid, at) => pid !== before[at]));
     const { writes, stalls } = await load.finish();

@@ -1,9 +1,11 @@
 // Each member judges only its own data, so that no member, not even a leader, can make another one discard any.
+
+import { compareHashes } from "../../../platform/base/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
 import type { DataReport } from "../../peer/index.ts";
 import { hashAt } from "./data-report.ts";
-import { compareHashes, fetchHashes, findMajority, formatNames, type Surveyor, surveyMembers } from "./survey.ts";
+import { fetchHashes, findMajority, formatNames, type Surveyor, surveyMembers } from "./survey.ts";
 
 export type Comparison =
   /** A majority has the same data. */

@@ -1,5 +1,5 @@
 // Asks the other members about their data, and finds a majority that agrees.
-import { formatHexId } from "../../../platform/base/index.ts";
+import { formatHexId, judgeHashes } from "../../../platform/base/index.ts";
 import { type ClusterMember, encodeMembers } from "../../../store/membership/index.ts";
 import type { DataQuery, DataReport, DataResponse, PositionResponse } from "../../peer/index.ts";
 import type { MemberIdentity, MemberPlace } from "../options/member-deps.ts";
@@ -83,16 +83,12 @@ export async function findMajority(
   // This is the newest revision that a majority has.
   const hashRevision = usable.map(({ report }) => report.revision).sort((a, b) => b - a)[quorum - 1]!;
   const hashes = await fetchHashes(usable, { ...by, hashRevision });
-  for (const hash of hashes.filter((one) => one !== undefined)) {
-    const group = usable.filter((_, at) => compareHashes(hash, hashes[at]) === "same");
-    if (group.length >= quorum) return group;
-  }
-  return hashes.some((hash) => compareHashes(hash, hashes[0]) === "unknown") ? "unknown" : "none";
-}
-
-export function compareHashes(a: DataReport["hash"], b: DataReport["hash"]): "same" | "different" | "unknown" {
-  if (a === undefined || a.compactRevision !== b?.compactRevision) return "unknown";
-  return a.value === b.value ? "same" : "different";
+  const { majority, isComplete } = judgeHashes(
+    usable.map((one, at) => ({ ...one, hash: hashes[at] })),
+    quorum,
+  );
+  if (majority.length > 0) return majority;
+  return isComplete ? "none" : "unknown";
 }
 
 export function formatNames(members: readonly ClusterMember[]): string {
