@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
+import { divergeBackend } from "../../support/data-faults.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { restartCommand } from "./restart-command.ts";
@@ -75,5 +76,34 @@ test("without a command it waits for the operator, and fails while a member is d
     assert.equal(refused.exit, 1);
     assert.match(refused.stderr, /waited 15 s for all members to be healthy .*m1 \(/);
     assert.match(refused.stderr, /^ *waiting for all members to be healthy and caught up/m);
+  });
+});
+
+test("different data stops a restart and its repetition, also if the current revision is compacted", async (t) => {
+  const members = Array.from({ length: 3 }, () => ({ kind: "appliance" }) as const);
+  await Cluster.with({ members, args: ["--auto-repair=false", "--data-check-interval=0"] }, async (cluster) => {
+    const operator = new Operator(t, { ETCDCTL_ENDPOINTS: cluster.endpoints.join() });
+    await operator.run("put", "a", "b");
+    assert.equal((await operator.run("compaction", "--physical", "2")).exit, 0);
+    let restarts = 0;
+    const command = await restartCommand(t, async (name) => {
+      const member = cluster.members.find((one) => one.name === name)!;
+      await member.stop();
+      if (++restarts === 2) await divergeBackend(member.dataDir);
+      member.start();
+    });
+    for (const progress of [/same data as m\d at revision 2/, /compare the members' data/]) {
+      const { stdout, stderr } = await operator.run(
+        "cluster",
+        "restart",
+        "--when-safe",
+        "--yes",
+        "--restart-command",
+        command,
+      );
+      assert.match(stdout, progress);
+      assert.match(stderr, /have different data at revision 2/);
+      assert.equal(restarts, 2);
+    }
   });
 });
