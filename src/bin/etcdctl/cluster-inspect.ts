@@ -4,6 +4,7 @@ import { checkOverrides } from "../../admin/cluster/check-overrides.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
 import { type ListedProxy, listProxies } from "../../admin/cluster/list-proxies.ts";
 import { type HostState, inspectHost, listPendingChanges } from "../../admin/cluster/this-host.ts";
+import { escapeControls } from "../../platform/base/index.ts";
 import { asciiTable, badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
 import { loadCommandConfig, prepare } from "./connection.ts";
@@ -22,7 +23,12 @@ export async function showProxies(invocation: CliInvocation): Promise<void> {
   if (isJson) return finish(false, { proxies, unreported });
   if (proxies.length === 0) return reporter.info("No proxy is known");
   const header = ["name", "address", "version", "certificate until", "last contact"];
-  io.stdout.write(asciiTable(header, proxies.map(formatProxy)));
+  io.stdout.write(
+    asciiTable(
+      header,
+      proxies.map((proxy) => formatProxy(proxy).map(escapeControls)),
+    ),
+  );
 }
 
 function formatProxy({ name, address, version, certificateEnd, lastContact, isConnected }: ListedProxy): string[] {

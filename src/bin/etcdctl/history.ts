@@ -1,5 +1,6 @@
 import { type KeyChange, readKeyHistory } from "../../admin/history/key-history.ts";
 import { type Writer, Writers } from "../../admin/history/writers.ts";
+import { escapeControls } from "../../platform/base/index.ts";
 import {
   asciiTable,
   badArguments,
@@ -51,13 +52,13 @@ async function readLines(
 function print({ format, text }: Output, changes: readonly KeyChange[], writers: Writers): void {
   if (format === "json") {
     const rows = changes.map((change) => ({ ...change, ...pickWriterFields(writers.of(change)) }));
-    text.line(JSON.stringify(rows));
+    text.line(escapeControls(JSON.stringify(rows)));
   } else {
     const rows = changes.map((change) => {
       const writer = writers.of(change);
       const who = writer?.user ?? writer?.certificate ?? writer?.remote ?? "-";
       const { revision, type, bytes } = change;
-      return [String(revision), type, String(bytes), who, writer?.time ?? "-"];
+      return [String(revision), type, String(bytes), who, writer?.time ?? "-"].map(escapeControls);
     });
     if (format === "table") {
       text.raw(asciiTable(["revision", "change", "bytes", "who", "when"], rows));

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { FakeServer, unaryHandler } from "../../client/core/testing/fake-server.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
+import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
+import { runEtcdctl } from "./commands.ts";
 import { levelEnds, shownAt } from "./levels.ts";
 
 function levels(prefix: string, separator = "/") {
@@ -42,4 +46,18 @@ test("a key that ends in a separator is a prefix, unless it is the requested one
   assert.equal(shown("/g/", ""), "/g/ …");
   assert.equal(shown("/g/", "/g/"), "/g/");
   assert.equal(shown("/g/", "/g"), "/g/");
+});
+
+test("control characters in names are quoted for a terminal, and only there", async (t) => {
+  const kvs = [mvccpb.KeyValue.create({ key: Buffer.from("a\x1b[2K") })];
+  const response = etcdserverpb.RangeResponse.create({ header: etcdserverpb.ResponseHeader.create(), kvs });
+  const { endpoint } = await FakeServer.start(t, [unaryHandler(services["etcdserverpb.KV"].Range, () => response)]);
+  for (const command of ["ls", "tree", "du"]) {
+    for (const isTerminal of [true, false]) {
+      const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+      Object.assign(io.stdout, { isTerminal });
+      assert.equal(await runEtcdctl([command], io), 0, io.stderrText);
+      assert.ok(io.stdoutText.includes(isTerminal ? '"a\\x1b[2K"\n' : "a\x1b[2K\n"), command);
+    }
+  }
 });

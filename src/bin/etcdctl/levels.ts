@@ -1,5 +1,12 @@
 import { type CallOptions, prefixRange, readInParts, type UnaryCaller } from "../../client/light/index.ts";
-import { goJsonString, humanBytes, prefixEnd } from "../../platform/base/index.ts";
+import {
+  escapeControls,
+  goJsonString,
+  goQuote,
+  humanBytes,
+  isExactText,
+  prefixEnd,
+} from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, ProgressLine, unsupported } from "../../platform/cli/index.ts";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
 import { withConnection } from "./connection.ts";
@@ -8,7 +15,7 @@ import { hexEscapes, type Output } from "./print.ts";
 export async function ls(invocation: CliInvocation): Promise<void> {
   const { levels, revision } = parseLevelOperands(invocation);
   await withConnection(invocation, async ({ caller, output, options }) => {
-    const { format, isHex, text } = output;
+    const { format, text } = output;
     if (format !== "simple" && format !== "json") throw unsupported(format);
     const { prefix } = levels;
     const scan = scanKeys({ caller, options, prefix, revision, isWithValues: false });
@@ -17,7 +24,7 @@ export async function ls(invocation: CliInvocation): Promise<void> {
     for (let found = await scan.next(); found.done !== true; ) {
       const shown = shownAt(found.value.key, levels, 1);
       if (format === "json") text.raw(count === 0 ? "" : ",", entryJson(shown));
-      else text.line(isHex ? hexEscapes(shown.name) : shown.name);
+      else text.line(formatName(shown.name, invocation));
       count += 1;
       found = await scan.next(shown.isPrefix ? shown.name : undefined);
     }
@@ -26,8 +33,16 @@ export async function ls(invocation: CliInvocation): Promise<void> {
   });
 }
 
+/** Like ls(1), quotes an unprintable name for a terminal, and leaves it unchanged for a script. */
+function formatName(name: Buffer, { flags, io }: CliInvocation): Buffer | string {
+  if (flags.bool("hex")) return hexEscapes(name);
+  const text = name.toString();
+  const isPrintable = isExactText(text) && escapeControls(text) === text;
+  return isPrintable || !io.stdout.isTerminal ? name : goQuote(name);
+}
+
 function entryJson({ name, isPrefix }: Shown): string {
-  return `{"name":${goJsonString(name.toString())},"prefix":${isPrefix}}`;
+  return `{"name":${escapeControls(goJsonString(name.toString()))},"prefix":${isPrefix}}`;
 }
 
 const indent = "  ";
@@ -37,7 +52,7 @@ export async function tree(invocation: CliInvocation): Promise<void> {
   const { levels, revision } = parseLevelOperands(invocation);
   const depth = invocation.flags.number("depth") || Number.POSITIVE_INFINITY;
   await withConnection(invocation, async ({ caller, output, options }) => {
-    const { format, isHex, text } = output;
+    const { format, text } = output;
     if (format !== "simple" && format !== "json") throw unsupported(format);
     const { prefix } = levels;
     const scan = scanKeys({ caller, options, prefix, revision, isWithValues: false });
@@ -56,7 +71,7 @@ export async function tree(invocation: CliInvocation): Promise<void> {
         const shown = level === 0 ? path : part;
         const entry = { name: path, isPrefix: isPrefix || level < parts.length - 1 };
         if (format === "json") text.raw(count++ === 0 ? "" : ",", entryJson(entry));
-        else text.line(indent.repeat(level), isHex ? hexEscapes(shown) : shown);
+        else text.line(indent.repeat(level), formatName(shown, invocation));
       }
       above = paths;
       found = await scan.next(isPrefix ? name : undefined);
@@ -96,7 +111,7 @@ export async function du(invocation: CliInvocation): Promise<void> {
     if (format !== "simple" && format !== "json") throw unsupported(format);
     const progress = new ProgressLine(invocation.io);
     const total: Usage = { name: levels.prefix, keys: 0, bytes: 0 };
-    const print = makePrinter(output);
+    const print = makePrinter(output, invocation);
     let usage: Usage | undefined;
     const scan = { caller, options, prefix: levels.prefix, revision, isWithValues: true };
     try {
@@ -125,12 +140,12 @@ function add(usage: Usage, bytes: number): void {
   usage.bytes += bytes;
 }
 
-function makePrinter({ format, isHex, text }: Output): (usage: Usage) => void {
+function makePrinter({ format, text }: Output, invocation: CliInvocation): (usage: Usage) => void {
   let isFirst = true;
   if (format === "json") text.raw('{"prefixes":[');
   return (usage) => {
     if (format === "json") text.raw(isFirst ? "" : ",", usageJson(usage));
-    else text.line(usageLine(usage, isHex ? hexEscapes(usage.name) : usage.name.toString()));
+    else text.line(usageLine(usage, formatName(usage.name, invocation).toString()));
     isFirst = false;
   };
 }
@@ -140,7 +155,7 @@ function usageLine({ bytes, keys }: Usage, name: string): string {
 }
 
 function usageJson({ name, keys, bytes }: Usage): string {
-  return `{"name":${goJsonString(name.toString())},"keys":${keys},"bytes":${bytes}}`;
+  return `{"name":${escapeControls(goJsonString(name.toString()))},"keys":${keys},"bytes":${bytes}}`;
 }
 
 interface LevelOperands {

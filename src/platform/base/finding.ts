@@ -1,4 +1,6 @@
 // Results of checking a running cluster (`etcdctl doctor`) or settings before a start (`etcd --check-config`).
+
+import { escapeControls } from "./go-quote.ts";
 import { shellQuote } from "./shell-quote.ts";
 
 /**
@@ -63,7 +65,7 @@ export function sortBySeverity<T extends Finding>(findings: readonly T[]): T[] {
 /** Formats a finding as one line, followed by a second line if it has a remedy. There is no trailing newline. */
 export function formatFinding({ severity, about, member, text, remedy }: Finding): string {
   const line = `${severity.padEnd(7)}  ${member === undefined ? "" : `${member} at `}${about}: ${text}`;
-  return remedy === undefined ? line : `${line}\n         -> ${remedy}`;
+  return [line, ...(remedy === undefined ? [] : [`         -> ${remedy}`])].map(escapeControls).join("\n");
 }
 
 const dayMs = 24 * 3_600 * 1_000;

@@ -110,3 +110,11 @@ export function scanGoQuoted(text: string, at: number): { bytes: Buffer; end: nu
     from = escapePattern.lastIndex;
   }
 }
+
+/** A terminal acts on these characters, or reorders text around them, and some readers end a line at them. */
+const controls = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
+
+/** Makes a client's text safe to print. Applied to JSON without white space, it preserves the value. */
+export function escapeControls(text: string): string {
+  return text.replace(controls, (character) => `\\u${hex(character.charCodeAt(0), 4)}`);
+}

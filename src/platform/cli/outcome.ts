@@ -1,6 +1,7 @@
 // Commands that upstream does not have report their results through an `Outcome`, either as text for people or as JSON
 // for configuration management tools.
 
+import { escapeControls } from "../base/index.ts";
 import type { CliInvocation } from "./command.ts";
 import { parseOutputFormat } from "./write-out.ts";
 
@@ -20,8 +21,9 @@ export interface Outcome {
 export function openOutcome({ flags, io }: CliInvocation): Outcome {
   const isJson = parseOutputFormat(flags) === "json";
   const isDryRun = flags.find("dry-run") !== undefined && flags.bool("dry-run");
-  const print = (line: string): void => io.stdout.write(`${line}\n`);
-  const warn = (line: string): void => io.stderr.write(`${line}\n`);
+  const format = (line: string): string => `${line.replace(/[^\t\n]+/g, escapeControls)}\n`;
+  const print = (line: string): void => io.stdout.write(format(line));
+  const warn = (line: string): void => io.stderr.write(format(line));
   return {
     isJson,
     isDryRun,

@@ -5,7 +5,7 @@
 //   ETCD_EVENT                               the message without its fields
 //   ETCD_MEMBER, ETCD_CLUSTER, ETCD_TERM, ETCD_REVISION   the member's state when the line was written
 //   ETCD_PEER, ETCD_REMOTE, ETCD_STAGE       the other member, the client, the slow stage that the line is about
-import { type LogFields, type LogValue, redactCredentials } from "../base/index.ts";
+import { escapeControls, type LogFields, type LogValue, redactCredentials } from "../base/index.ts";
 import type { LineLevel } from "./log-line.ts";
 
 /** SYSLOG_IDENTIFIER of the appliance's entries, for `journalctl -t etcd`. */
@@ -78,7 +78,7 @@ export function journalEntry(
   }
   let text = `MESSAGE=${oneLine(line, messageCharsMax)}\n`;
   for (const [name, value] of values) {
-    text += `${name}=${oneLine(redactCredentials(value), valueCharsMax)}\n`;
+    text += `${name}=${escapeControls(oneLine(redactCredentials(value), valueCharsMax))}\n`;
   }
   return Buffer.from(text);
 }

@@ -2,7 +2,7 @@
 //   {"level":"info","ts":"2026-01-02T15:04:05.000000Z","caller":"server/member.ts","msg":"text","field":1}
 // Console (--log-format=console), columns separated by tabs:
 //   2026-01-02T15:04:05.000000Z  info  server/member.ts  text  {"field":1}
-import { type LogFields, type LogLevel, type LogValue, redactCredentials } from "../base/index.ts";
+import { escapeControls, type LogFields, type LogLevel, type LogValue, redactCredentials } from "../base/index.ts";
 
 /** Longer strings are cut, so that a client's key or value cannot fill a disk with one line. */
 export const logStringCharsMax = 4_096;
@@ -71,14 +71,14 @@ function isArray(value: LogValue): value is readonly LogValue[] {
 
 /** One line without its newline; line breaks inside strings are escaped, so it stays one line. */
 export function encodeLogLine(line: LogLine, format: LogFormat): string {
-  const fields = line.fields === undefined ? "" : encodeFields(line.fields, 0);
+  const fields = line.fields === undefined ? "" : escapeControls(encodeFields(line.fields, 0));
   if (format === "console") {
     const msg = JSON.stringify(redactCredentials(line.msg)).slice(1, -1).replaceAll('\\"', '"');
-    const head = `${line.timestamp}\t${line.level}\t${line.caller}\t${msg}`;
+    const head = `${line.timestamp}\t${line.level}\t${line.caller}\t${escapeControls(msg)}`;
     return fields === "" ? head : `${head}\t{${fields}}`;
   }
   const head =
     `{"level":"${line.level}","ts":"${line.timestamp}","caller":${JSON.stringify(line.caller)},` +
-    `"msg":${encodeString(line.msg)}`;
+    `"msg":${escapeControls(encodeString(line.msg))}`;
   return fields === "" ? `${head}}` : `${head},${fields}}`;
 }

@@ -9,7 +9,9 @@ import { gunzipSync } from "node:zlib";
 import { nextOutput } from "../../../test/support/child-process.ts";
 import { parseLogRotation } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
+import { journalEntry } from "./journal-entry.ts";
 import { Log } from "./log.ts";
+import { encodeLogLine } from "./log-line.ts";
 import { PowerCut } from "./testing/power-cut.ts";
 
 function tempDirectory(t: TestContext): string {
@@ -222,4 +224,13 @@ test("an unread standard error neither blocks the process nor keeps a signal fro
   child.kill("SIGTERM");
   assert.equal(await ended, "SIGTERM");
   child.stderr.destroy();
+});
+
+test("control characters are escaped in both formats and in the journal", () => {
+  const msg = "a\x1b\x7f\x9b\u202e\r";
+  const entry = { level: "info", timestamp: "", caller: "a.ts", msg, fields: { remote: msg } } as const;
+  assert.equal(JSON.parse(encodeLogLine(entry, "json")).remote, msg);
+  for (const format of ["json", "console"] as const) {
+    assert.match(journalEntry(encodeLogLine(entry, format), entry, undefined).toString(), /^[ -~\t\n]+$/);
+  }
 });

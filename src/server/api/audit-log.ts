@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, statusNames } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, escapeControls, statusNames } from "../../platform/base/index.ts";
 import type { LogSink } from "../../platform/host/index.ts";
 import type { Identity } from "../../store/auth/index.ts";
 import {
@@ -192,12 +192,8 @@ export class AuditLog {
   }
 }
 
-/** JSON allows these characters in strings, but some readers end a line at them. */
-const lineBreaks = /[\u0085\u2028\u2029]/g;
-
 function formatLine(line: AuditLine): string {
-  const toEscape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return JSON.stringify(line).replace(lineBreaks, toEscape);
+  return escapeControls(JSON.stringify(line));
 }
 
 /** Returns undefined if the response has no revision, as is the case for the Cluster service. */

@@ -84,3 +84,19 @@ export function methodNotAllowed(allowed: string): HttpResponse {
   const response = textResponse(405, "Method Not Allowed\n");
   return { ...response, headers: { ...response.headers, Allow: allowed } };
 }
+
+const htmlEntities: Readonly<Record<string, string>> = { "&": "amp", "<": "lt", ">": "gt", '"': "#34", "'": "#39" };
+
+/** Like Go's http.Redirect. */
+export function redirectResponse(
+  status: 301 | 307,
+  { method, target }: { method: string; target: string },
+): HttpResponse {
+  if (method !== "GET" && method !== "HEAD") return { status, headers: { Location: target }, body: "" };
+  const href = target.replace(/[&<>"']/g, (character) => `&${htmlEntities[character]};`);
+  return {
+    status,
+    headers: { "Content-Type": "text/html; charset=utf-8", Location: target },
+    body: `<a href="${href}">${status === 301 ? "Moved Permanently" : "Temporary Redirect"}</a>.\n\n`,
+  };
+}

@@ -18,6 +18,7 @@ export {
   jsonResponse,
   methodNotAllowed,
   notFound,
+  redirectResponse,
   textResponse,
 } from "./http-handler.ts";
 export { Http2Body, Http2ResponseWriter } from "./http2-body.ts";

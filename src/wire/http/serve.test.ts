@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { InvariantError, type Logger } from "../../platform/base/index.ts";
-import type { HttpHandler, HttpResponse } from "./http-handler.ts";
+import { type HttpHandler, type HttpResponse, redirectResponse } from "./http-handler.ts";
 import { http1Server } from "./serve.ts";
 
 const nobody = (): void => undefined;
@@ -133,3 +133,8 @@ for (const hasLines of [true, false]) {
     assert.deepEqual(chunks, [...lines, ...lines]);
   });
 }
+
+test("the target of a redirect is no markup in its body", () => {
+  const { body } = redirectResponse(307, { method: "GET", target: `/"><b>'&` });
+  assert.equal(body, '<a href="/&#34;&gt;&lt;b&gt;&#39;&amp;">Temporary Redirect</a>.\n\n');
+});

@@ -18,6 +18,7 @@ import {
   jsonResponse,
   methodNotAllowed,
   notFound,
+  redirectResponse,
   withAccessRules,
 } from "../../../wire/http/index.ts";
 import { checksHandler, type HealthSource, healthHandler } from "./health.ts";
@@ -129,14 +130,7 @@ function normalizePath(path: string): string {
 
 function redirect({ method, query }: HttpRequest, path: string): HttpResponse {
   const target = query.size === 0 ? path : `${path}?${query}`;
-  if (method !== "GET" && method !== "HEAD") {
-    return { status: 307, headers: { Location: target }, body: "" };
-  }
-  return {
-    status: 307,
-    headers: { "Content-Type": "text/html; charset=utf-8", Location: target },
-    body: `<a href="${target.replaceAll("&", "&amp;")}">Temporary Redirect</a>.\n\n`,
-  };
+  return redirectResponse(307, { method, target });
 }
 
 /**

@@ -2,7 +2,13 @@
 import { isUtf8 } from "node:buffer";
 import { type Clock, EtcdError } from "../../../../platform/base/index.ts";
 import type { Metrics } from "../../../../platform/host/index.ts";
-import { type HttpHandler, type HttpResponse, notFound, textResponse } from "../../../../wire/http/index.ts";
+import {
+  type HttpHandler,
+  type HttpResponse,
+  notFound,
+  redirectResponse,
+  textResponse,
+} from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
 import { KeyMetrics } from "./key-metrics.ts";
 import { keysPath, serveKeys, type V2UserLimits } from "./keys.ts";
@@ -94,12 +100,5 @@ function cleaned(path: string): string {
 function moved(method: string, path: string, query: string): HttpResponse {
   const escaped = encodeURI(path).replace(/[#?]/g, encodeURIComponent);
   const target = query === "" ? escaped : `${escaped}?${query}`;
-  if (method !== "GET" && method !== "HEAD") {
-    return { status: 301, headers: { Location: target }, body: "" };
-  }
-  return {
-    status: 301,
-    headers: { "Content-Type": "text/html; charset=utf-8", Location: target },
-    body: `<a href="${target.replaceAll("&", "&amp;")}">Moved Permanently</a>.\n\n`,
-  };
+  return redirectResponse(301, { method, target });
 }
