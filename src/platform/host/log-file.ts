@@ -74,6 +74,7 @@ export class FileSink extends DescriptorSink {
     // Only regular files are rotated, because a device such as /dev/null must not be renamed.
     this.#rotation = stats.isFile() && !descriptorName.test(path) ? rotation : undefined;
     this.#bytes = stats.size;
+    if (this.#rotation !== undefined) this.#tidy(this.#rotation);
   }
 
   override async close(): Promise<void> {
@@ -102,6 +103,10 @@ export class FileSink extends DescriptorSink {
       // The directory became read-only or full: keep appending to the current file, and try again at the next write.
       return;
     }
+    this.#tidy(rotation);
+  }
+
+  #tidy(rotation: LogRotation): void {
     this.#tidying = this.#tidying.then(() => tidyBackups(this.name, rotation)).catch(() => undefined);
   }
 }

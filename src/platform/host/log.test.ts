@@ -234,3 +234,11 @@ test("control characters are escaped in both formats and in the journal", () => 
     assert.match(journalEntry(encodeLogLine(entry, format), entry, undefined).toString(), /^[ -~\t\n]+$/);
   }
 });
+
+test("old files are removed at the start, without a rotation", async (t) => {
+  const directory = tempDirectory(t);
+  writeFileSync(join(directory, "etcd-2020-01-02T03-04-05.000.log"), "");
+  const rotation = parseLogRotation('{"MaxAge":7}');
+  await new Log({ clock: new ManualClock(), outputs: [join(directory, "etcd.log")], rotation }).close();
+  assert.deepEqual(readdirSync(directory), ["etcd.log"]);
+});
