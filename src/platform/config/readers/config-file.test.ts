@@ -4,7 +4,13 @@ import { rejectionIn, runIn } from "../testing/resolve-in-test.ts";
 import { configFileBytesMax, configFileStyle } from "./config-file.ts";
 
 test("the first line that is not ambiguous determines the style", () => {
-  const environment = ["ETCD_NAME=a", "\n# x\n; y\n  ETCD_NAME = a", "A=b: c\r\n"];
+  const environment = [
+    "ETCD_NAME=a",
+    "ETCD_NAME\t=a",
+    "export\tETCD_NAME=a",
+    "\n# x\n; y\n  ETCD_NAME = a",
+    "A=b: c\r\n",
+  ];
   const yaml = ["name: a", "# ETCD_NAME=a\nname: a=b", "---\nname: a", "", "initial-cluster: a=b"];
   for (const text of environment) assert.equal(configFileStyle(text), "environment", text);
   for (const text of yaml) assert.equal(configFileStyle(text), "yaml", text);

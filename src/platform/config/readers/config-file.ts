@@ -16,7 +16,7 @@ export type ReadFile = (path: string) => Promise<Uint8Array>;
 export function configFileStyle(text: string): "yaml" | "environment" {
   for (const line of text.split("\n")) {
     if (/^\s*([#;]|$)/.test(line)) continue;
-    if (/^\s*[A-Za-z_][\w ]*=/.test(line)) return "environment";
+    if (/^\s*[A-Za-z_][\w \t]*=/.test(line)) return "environment";
     if (/^\s*(---|%|[{-]|["']?[\w.-]+["']?\s*:(\s|$))/.test(line)) return "yaml";
   }
   return "yaml";
