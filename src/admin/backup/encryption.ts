@@ -3,6 +3,7 @@
 import { createReadStream, createWriteStream } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
+import { decodeFileText } from "../../platform/config/index.ts";
 
 /** Appended to the name of an encrypted copy. */
 export const encryptedSuffix = ".age";
@@ -64,7 +65,9 @@ export async function openEncryption(recipients: readonly string[]): Promise<Enc
  */
 export async function openDecryption(identityFile: string): Promise<Decryption> {
   const decrypter = new (await import("age-encryption")).Decrypter();
-  const lines = (await readFile(identityFile, "utf8")).split("\n").map((line) => line.trim());
+  const lines = decodeFileText(await readFile(identityFile))
+    .text.split("\n")
+    .map((line) => line.trim());
   const keys = lines.filter((line) => line !== "" && !line.startsWith("#"));
   const invalid = new Error(`${identityFile} is not an identity file of age; expected lines of AGE-SECRET-KEY-...`);
   if (keys.length === 0) throw invalid;

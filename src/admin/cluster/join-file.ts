@@ -76,9 +76,11 @@ export async function readJoinFile(path: string): Promise<JoinFile | ProxyJoinFi
     throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
   const wrong = (reason: string) => invalidArgument(`${path} is not a join file written by etcdctl cluster: ${reason}`);
+  const { text, isDamaged } = decodeFileText(bytes);
+  if (isDamaged) throw wrong("it is not UTF-8");
   let file: JoinFile | ProxyJoinFile;
   try {
-    file = JSON.parse(decodeFileText(bytes).text) as JoinFile | ProxyJoinFile;
+    file = JSON.parse(text) as JoinFile | ProxyJoinFile;
   } catch (error) {
     throw wrong((error as Error).message);
   }

@@ -19,6 +19,8 @@ function describeImportError(t: Texts, error: ImportError): string {
   switch (error.kind) {
     case "noJson":
       return t.importNoJson(error.reason);
+    case "badEncoding":
+      return t.importBadEncoding;
     case "noKeys":
       return t.importNoKeys;
     case "badEntry":
@@ -35,7 +37,7 @@ export function ImportDialog({ prefix, onClose, onChange }: ImportDialogProps) {
   const inputId = useId();
   const to = readKeyText(text);
   const choose = async (chosen: File | undefined) => {
-    const parsed = chosen && parseImport(await chosen.text());
+    const parsed = chosen && parseImport(new Uint8Array(await chosen.arrayBuffer()));
     setFile(parsed);
     if (parsed?.kind === "file") setText(showBytes(parsed.prefix));
   };

@@ -34,7 +34,7 @@ function textOrBase64(bytes: ByteText): { text?: string; base64?: string } {
 
 export type ImportError =
   | { readonly kind: "noJson"; readonly reason: string }
-  | { readonly kind: "noKeys" }
+  | { readonly kind: "noKeys" | "badEncoding" }
   /** @param number of the entry, from 1 */
   | { readonly kind: "badEntry"; readonly number: number }
   | { readonly kind: "doubleKey"; readonly key: ByteText };
@@ -43,7 +43,19 @@ export type ImportFile =
   | { readonly kind: "file"; readonly prefix: ByteText; readonly keys: readonly PendingPut[] }
   | { readonly kind: "invalid"; readonly error: ImportError };
 
-export function parseImport(text: string): ImportFile {
+/** Windows PowerShell redirects output as UTF-16 with a byte-order mark. Other encodings cannot be recognized. */
+function decode(bytes: Uint8Array): string | undefined {
+  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()] ?? "utf-8";
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+export function parseImport(bytes: Uint8Array): ImportFile {
+  const text = decode(bytes);
+  if (text === undefined) return { kind: "invalid", error: { kind: "badEncoding" } };
   let json: unknown;
   try {
     json = JSON.parse(text);
@@ -78,7 +90,7 @@ function readEntry(entry: unknown, isOfEtcdctl: boolean): PendingPut | undefined
 }
 
 function readBytes(text: unknown, base64: unknown): ByteText | undefined {
-  if (typeof text === "string") return fromText(text);
+  if (typeof text === "string") return /\p{Surrogate}/u.test(text) ? undefined : fromText(text);
   if (typeof base64 !== "string") return undefined;
   try {
     return fromBase64(base64);

@@ -194,6 +194,7 @@ export const chinese: Texts = {
   importTo: "导入到前缀",
   keysInFile: (_count, shown) => `文件中有 ${shown} 个键`,
   importNoJson: (reason) => `文件不是 JSON：${reason}`,
+  importBadEncoding: "文件不是 UTF-8 编码。请以该编码重新保存。",
   importNoKeys: "文件中没有“keys”或“kvs”列表。",
   importBadEntry: (number) => `第 ${number} 项无法使用：应有文本形式的“key”和“value”，或“keyBase64”和“valueBase64”。`,
   importDoubleKey: (key) => `文件中的键 ${key} 出现了两次。`,

@@ -196,6 +196,7 @@ export const english = {
   importTo: "Destination prefix",
   keysInFile: (count: number, shown: string) => `${keys(count, shown)} in the file`,
   importNoJson: (reason: string) => `The file is not valid JSON: ${reason}`,
+  importBadEncoding: "The file is not UTF-8. Save it in that encoding.",
   importNoKeys: "The file has no “keys” or “kvs” array.",
   importBadEntry: (number: string) =>
     `Entry ${number} is invalid; expected “key” and “value” strings, or “keyBase64” and “valueBase64”.`,
