@@ -5,6 +5,7 @@ export {
   preflightResponse,
   withAccessRules,
 } from "./access-rules.ts";
+export { acceptBareLineFeeds } from "./bare-line-feeds.ts";
 export { readBody } from "./body-memory.ts";
 export { errorResponse } from "./gateway/errors.ts";
 export { jsonGateway } from "./gateway/gateway.ts";

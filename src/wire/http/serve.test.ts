@@ -138,3 +138,22 @@ test("the target of a redirect is no markup in its body", () => {
   const { body } = redirectResponse(307, { method: "GET", target: `/"><b>'&` });
   assert.equal(body, '<a href="/&#34;&gt;&lt;b&gt;&#39;&amp;">Temporary Redirect</a>.\n\n');
 });
+
+for (const [status, ...pieces] of [
+  ["200", "GET /health HTTP/1.0\n\n"],
+  ["200", "GE", "T /readyz?verbose HTTP/1.1\r\n", "Host: a\r\n", "\n"],
+  ["200", "GET /health HTTP/1.0\nConnection: keep-alive\n\nGET /second HTTP/1.0\r\n\r\n"],
+  ["400", "GET /health HTTP/1.1\r\nHost: a\nContent-Length: 1\r\n\r\nx"],
+  ["400", "GET /health HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n0\n\n"],
+  ["400", "GET /v2/keys HTTP/1.0\n\n"],
+]) {
+  test(`bare line feeds get one response with status ${status}: ${JSON.stringify(pieces)}`, async (t) => {
+    const { http, client } = await connected(t, echo);
+    const [socket] = await once(http, "connection");
+    for (const piece of pieces) {
+      client.write(piece);
+      if (piece !== pieces.at(-1)) await once(socket, "data");
+    }
+    assert.deepEqual((await client.toArray()).join("").match(/(?<=HTTP\/1\.1 )\d+/g), [status]);
+  });
+}

@@ -12,6 +12,7 @@ import {
   reserveOnSocket,
   type StreamReceiver,
 } from "../http2/index.ts";
+import { acceptBareLineFeeds } from "./bare-line-feeds.ts";
 import { allowHalfClose } from "./half-close.ts";
 import {
   type HttpEndpoints,
@@ -93,6 +94,7 @@ export function http1Server(
     },
   };
   const server = new EndpointServer(options, websockets);
+  acceptBareLineFeeds(server);
   server.on(
     "request",
     serializePipelined((incoming, outgoing) => {

@@ -2,6 +2,7 @@ import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from 
 import { type Duplex, Readable, Writable } from "node:stream";
 import { Holding, type Reservation } from "../../../platform/base/index.ts";
 import {
+  acceptBareLineFeeds,
   allowHalfClose,
   type HttpResponse,
   isWebsocket,
@@ -42,6 +43,7 @@ export class Http1Proxy extends Server {
       shouldUpgradeCallback: (incoming) => incoming.method === "GET" && isWebsocket(incoming),
     });
     this.#proxy = proxy;
+    acceptBareLineFeeds(this);
     this.on(
       "request",
       serializePipelined((incoming, outgoing) => {
