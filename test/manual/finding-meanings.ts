@@ -143,6 +143,7 @@ export const checkConfigMeanings = {
   "listen-failed": "`url` cannot be bound (`reason`, `errno`)",
   "listen-in-use-by-member": "This member already listens on `url`",
   "listen-ok": "`url` is available",
+  "listen-overlap": "`url` collides with another listen URL of the same settings (`reason`)",
   "listen-privileged-port": "`account` needs a capability to bind `url`",
   "listen-unencrypted": "`url` is plain HTTP on a network address",
   "log-output-unusable": "The log `path` cannot be opened (`reason`)",

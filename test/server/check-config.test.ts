@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { loopbackPlace } from "../support/cluster/member.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -71,4 +72,23 @@ test("a proxy is checked as a proxy: without peer listeners, quota or a new memb
   assert.equal(exitCode, 0, text);
   assert.match(text, /\nA proxy can start with these settings\.\n$/);
   assert.doesNotMatch(text, /--listen-peer-urls|--quota-backend-bytes|a new member/);
+});
+
+test("settings with which a running member could not restart are rejected", async (t) => {
+  const server = await TestServer.start("appliance");
+  t.after(() => server.stop());
+  const args = ["--check-config", ...anyPort, advertised, "--data-dir", server.dataDir];
+  const moved = check([...args, "--wal-dir", await temporaryDirectory(t)]);
+  assert.match(moved.text, /problem .*contains no WAL.*\n.*the WAL is in \S+member\/wal: unset --wal-dir/);
+  const twice = ["client", "metrics"].map((kind) => `--listen-${kind}-urls=http://${server.endpoint}`);
+  assert.match(check([...args, ...twice]).text, /problem +--listen-metrics-urls.*overlaps.*--listen-client-urls/);
+});
+
+test("the check and the start name both of two overlapping listen URLs", async (t) => {
+  const { client } = await loopbackPlace();
+  const urls = `--listen-client-urls=http://${client},http://0.0.0.0:${client.split(":")[1]}`;
+  const args = [anyPort[0]!, urls, advertised, "--data-dir", await temporaryDirectory(t)];
+  for (const text of [check(["--check-config", ...args]).text, check(args).complaint]) {
+    assert.match(text, /listen on http:.*it overlaps with http:/);
+  }
 });

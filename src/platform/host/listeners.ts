@@ -1,6 +1,6 @@
 import { rm, stat } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, isIP, type Server, type Socket } from "node:net";
-import { isWildcard, parseUrl } from "../address/index.ts";
+import { canonicalHost, isWildcard, parseUrl } from "../address/index.ts";
 import type { ConnectionLimiter } from "./descriptors.ts";
 
 /** Connections the kernel queues until they are accepted (etcd on Linux: net.core.somaxconn, at most this). */
@@ -108,9 +108,34 @@ const reasons: Readonly<Record<string, string>> = {
   EADDRNOTAVAIL: "cannot assign requested address; expected an address of this machine",
 };
 
+interface ConfiguredUrl {
+  readonly url: string;
+  readonly setting: string;
+}
+
+/** The listeners of this process, to tell a collision among them from one with another process. */
+const openUrls = new Set<ConfiguredUrl>();
+
+/** Explains why `url` cannot be bound together with one of the `others`; undefined if it can. */
+export function describeOverlap(url: string, others: Iterable<ConfiguredUrl>): string | undefined {
+  const own = parseUrl(url);
+  const found = [...others].find((one) => {
+    const other = parseUrl(one.url);
+    if (own.kind === "unix" && other.kind === "unix") return own.socketPath === other.socketPath;
+    if (own.kind !== "tcp" || other.kind !== "tcp" || own.port === 0 || own.port !== other.port) return false;
+    const hosts = [own, other].map(({ host }) => canonicalHost(bindHost(host)));
+    return hosts[0] === hosts[1] || hosts.some(isWildcard);
+  });
+  return found && `it overlaps with ${found.url} (${found.setting})`;
+}
+
+export const overlapRemedy = "remove one of them, or use another port; a wildcard covers all IPv4 and IPv6 addresses";
+
 function listenError(url: string, setting: string, cause: unknown): ListenError {
   const code = cause instanceof Error && "code" in cause ? String(cause.code) : "UNKNOWN";
-  const reason = reasons[code] ?? (cause instanceof Error ? cause.message : String(cause));
+  const overlap = code === "EADDRINUSE" ? describeOverlap(url, openUrls) : undefined;
+  const known = overlap === undefined ? reasons[code] : `${overlap}; ${overlapRemedy}`;
+  const reason = known ?? (cause instanceof Error ? cause.message : String(cause));
   return new ListenError(`Cannot listen on ${url} (${setting}): ${reason}`, code);
 }
 
@@ -181,6 +206,8 @@ export async function openListener(url: string, options: ListenOptions): Promise
     throw listenError(url, options.setting, error);
   }
   const port = target.kind === "unix" ? 0 : (server.address() as AddressInfo).port;
+  const configured = { url, setting: options.setting };
+  openUrls.add(configured);
   return {
     target,
     port,
@@ -189,6 +216,7 @@ export async function openListener(url: string, options: ListenOptions): Promise
     close: () => {
       // The callback of `close` is not used, because it waits for all connections, which the listener does not own.
       server.close();
+      openUrls.delete(configured);
       return new Promise((resolve) => setImmediate(resolve));
     },
   };

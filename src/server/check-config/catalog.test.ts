@@ -18,6 +18,7 @@ const codes = `
   log-output-unusable peers-file-unwritable renewal-inaccessible renewal-read-only
   sandbox-read-only setting-invalid setting-warning settings-file-unreadable socket-not-creatable socket-path-occupied
   socket-path-too-long tls-file-invalid tls-file-unreadable tls-suites-unavailable
+  listen-overlap
 `;
 
 test("finding codes are stable", () => {

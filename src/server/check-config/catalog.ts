@@ -6,6 +6,7 @@ import {
   findingFactory,
   humanBytes,
 } from "../../platform/base/index.ts";
+import { overlapRemedy } from "../../platform/host/index.ts";
 
 const advertiseRemedy = "advertise the address or name that other machines use to reach this one";
 const clockRemedy = "set the clock, and keep it synchronized with a time service (chrony, systemd-timesyncd)";
@@ -74,6 +75,11 @@ export const checkConfigCatalog = {
     severity: "problem",
     text: p.reason,
     remedy: listenRemedy(p.errno),
+  }),
+  "listen-overlap": (p: { url: string; reason: string }) => ({
+    severity: "problem",
+    text: `cannot listen on ${p.url}: ${p.reason}`,
+    remedy: overlapRemedy,
   }),
   "listen-privileged-port": (p: { url: string; account: string }) => ({
     severity: "warning",

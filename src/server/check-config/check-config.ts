@@ -128,7 +128,7 @@ async function examineMachine(
     ...(isProxy ? [] : await examineAuthToken(settings.authToken, account)),
     ...(await examineOutputs(settings, { account, isProxy, isService: files.length > 0 })),
     ...data.findings,
-    ...(data.holds === "member" && !isRunning ? await examineMemberData(settings) : []),
+    ...(data.holds === "member" ? await examineMemberData(settings, isRunning) : []),
     ...(files.length > 0 ? await examineSandbox(settings, listRenewedDirectories(settings, isProxy)) : []),
     ...(await examineBootstrap(resolution, data.holds, lookupInTime)),
     examineClock(now, written?.mtime),

@@ -4,7 +4,14 @@ import { dirname } from "node:path";
 import { isLoopback, isWildcard } from "../../platform/address/index.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
-import { type Account, isServed, ListenError, type Listener, openListener } from "../../platform/host/index.ts";
+import {
+  type Account,
+  describeOverlap,
+  isServed,
+  ListenError,
+  type Listener,
+  openListener,
+} from "../../platform/host/index.ts";
 import { groupByAddress } from "../service/index.ts";
 import { finding } from "./catalog.ts";
 import { findWriteError } from "./find-write-error.ts";
@@ -34,8 +41,12 @@ export async function examineListeners(settings: Settings, environment: Environm
   const bound: Listener[] = [];
   try {
     const findings: Finding[] = [];
-    for (const { about, url } of wanted) {
-      if (url.kind === "unix") findings.push(await examineSocketPath(about, url, environment));
+    for (const [at, { about, url }] of wanted.entries()) {
+      const earlier = wanted.slice(0, at).map((one) => ({ url: one.url.href, setting: one.about }));
+      const reason = describeOverlap(url.href, earlier);
+      if (reason !== undefined && url.kind === "tcp" && settings.socketReusePort) continue;
+      if (reason !== undefined) findings.push(finding("listen-overlap", about, { url: url.href, reason }));
+      else if (url.kind === "unix") findings.push(await examineSocketPath(about, url, environment));
       else findings.push(...(await examineAddress({ about, url, bound }, environment)));
     }
     const reach = examineReach(settings).filter(({ about }) => !environment.isProxy || !/peer|advertise/.test(about));

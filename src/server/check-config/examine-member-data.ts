@@ -12,10 +12,10 @@ import { finding } from "./catalog.ts";
 
 const about = "--data-dir";
 
-/** Reports what a start would do about the WAL and the backend of a stopped member. */
-export async function examineMemberData(settings: Settings): Promise<Finding[]> {
+/** Reports what a start would do about the WAL and the backend. */
+export async function examineMemberData(settings: Settings, isRunning: boolean): Promise<Finding[]> {
   const { name, dataDir, walDir, autoRepair: isAutomatic, forceNewCluster: isForced } = settings;
-  const { previewStart } = await import("../core/index.ts");
+  const { previewRestart, previewStart } = await import("../core/index.ts");
   const clock = new RealClock();
   const place = { clock, disk: withReadRetries(hostDisk(), clock), dirs: memberPaths(dataDir, walDir) };
   // No member is contacted, so their names suffice.
@@ -29,7 +29,9 @@ export async function examineMemberData(settings: Settings): Promise<Finding[]> 
   try {
     // A start first puts other data into place.
     if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) return [];
-    const preview = await keepAliveDuring(previewStart({ ...place, name, expected, isAutomatic, isForced }));
+    const preview = await keepAliveDuring(
+      isRunning ? previewRestart(place) : previewStart({ ...place, name, expected, isAutomatic, isForced }),
+    );
     if (preview.kind === "start") return [];
     const { detail } = preview;
     if (preview.kind === "repair")

@@ -26,7 +26,7 @@ export type {
 export type { JoinedCluster, MemberOptions } from "./options/member-options.ts";
 export { noPeers } from "./peers/no-peers.ts";
 export { type DataFault, isStoreDamage, RepairNeededError } from "./repair/data-fault.ts";
-export { previewStart } from "./repair/preview-start.ts";
+export { previewRestart, previewStart } from "./repair/preview-start.ts";
 export { Repair } from "./repair/repair.ts";
 export type { RepairSources } from "./repair/survey.ts";
 export type { RunningMember } from "./runtime/member-runtime.ts";

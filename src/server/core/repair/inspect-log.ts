@@ -59,20 +59,23 @@ export async function findLog({ disk, clock, dirs }: DataPlace): Promise<FoundLo
 
 /** Finds the errors of a set-up in which the WAL is not where it belongs. */
 export async function findMisplacement(
-  found: FoundLog,
+  found: Pick<FoundLog, "kind">,
   { disk, dirs, hasBackend }: DataPlace & { readonly hasBackend: boolean },
-): Promise<LogState | undefined> {
+): Promise<Extract<LogState, { kind: "misplaced" }> | undefined> {
+  const beside = join(dirname(dirs.snap), "wal");
+  const hasOther = beside !== dirs.wal && (await hasFiles(disk, beside, ".wal"));
   if (found.kind === "none") {
     if (!hasBackend && !(await hasFiles(disk, dirs.snap, ".snap"))) return undefined;
     return {
       kind: "misplaced",
       cause: `${dirs.wal} contains no WAL, but ${hasBackend ? "the backend has data" : `${dirs.snap} contains raft snapshots`}`,
-      remedy: `put the WAL back; or, if other members run, replace this one; or create a new cluster from its backend: etcdutl snapshot restore ${dirs.store} --data-dir <new directory>`,
+      remedy: hasOther
+        ? `the WAL is in ${beside}: unset --wal-dir, or move its files to ${dirs.wal} while the member is stopped`
+        : `put the WAL back, or set --wal-dir to its directory; or, if other members run, replace this one; or create a new cluster from its backend: etcdutl snapshot restore ${dirs.store} --data-dir <new directory>`,
     };
   }
   // A restore puts the WAL next to the backend, and may leave an old one in `--wal-dir`.
-  const beside = join(dirname(dirs.snap), "wal");
-  if (beside === dirs.wal || !(await hasFiles(disk, beside, ".wal"))) return undefined;
+  if (!hasOther) return undefined;
   return {
     kind: "misplaced",
     cause: `there is a WAL in ${dirs.wal} (--wal-dir) and another one next to the backend, in ${beside}`,

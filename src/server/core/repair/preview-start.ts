@@ -2,7 +2,7 @@ import { decide } from "./decide.ts";
 import { describeFaults, describeObstacle } from "./describe-decision.ts";
 import type { Facts } from "./facts.ts";
 import { inspectData } from "./inspect-data.ts";
-import type { DataPlace } from "./inspect-log.ts";
+import { type DataPlace, findMisplacement, hasFiles } from "./inspect-log.ts";
 import { repairsMaxDefault } from "./limits.ts";
 import { RepairJournal } from "./repair-journal.ts";
 
@@ -26,4 +26,11 @@ export async function previewStart(
   if ("obstacle" in decision) return { kind: decision.kind, ...describeObstacle(decision, found) };
   const detail = describeFaults(found);
   return detail === "" ? { kind: "start" } : { kind: "repair", detail, needsOthers: decision.kind === "survey" };
+}
+
+/** The files of a running member are changing, so this only checks that its next start would find the WAL. */
+export async function previewRestart(place: DataPlace): Promise<Preview> {
+  const kind = (await hasFiles(place.disk, place.dirs.wal, ".wal")) ? "usable" : "none";
+  const misplaced = await findMisplacement({ kind }, { ...place, hasBackend: true });
+  return misplaced ? { kind: "refuse", detail: misplaced.cause, remedy: misplaced.remedy } : { kind: "start" };
 }
