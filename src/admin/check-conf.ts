@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import type { Finding } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
 import type { Environment } from "./run-child.ts";
+import { listInstanceVariables } from "./service.ts";
 
 export interface CheckResult {
   readonly startable: boolean;
@@ -24,6 +25,7 @@ export async function checkConf(args: readonly string[], env: Environment): Prom
   const child = spawn(program, [...before, "--check-config=json", ...args], {
     env: {
       ...Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
+      ...(args[0] === "--config-file" && listInstanceVariables(args[1]!)),
       // The single executable contains all programs, and this variable selects which one runs.
       APPLIANCE_PROGRAM: "etcd",
     },
