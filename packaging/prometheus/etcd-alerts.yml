@@ -87,7 +87,7 @@ groups:
           summary: "etcd: {{ $labels.instance }} is not ready: {{ $labels.code }}"
           description: "etcdctl doctor --cluster has the cause and the remedy."
       - alert: EtcdPeerUnreachable
-        expr: etcd_server_condition{job=~".*etcd.*", code="peers-unreachable"} == 1
+        expr: etcd_server_condition{job=~".*etcd.*", code=~"peers-unreachable|peer-urls-dead"} == 1
         for: 10m
         labels: { severity: warning }
         annotations:

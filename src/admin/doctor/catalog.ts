@@ -57,6 +57,11 @@ export const doctorCatalog = {
     text: p.message,
     remedy: "see the server's log",
   }),
+  "login-required": () => ({
+    severity: "note",
+    text: "its version, database size and data were not checked: that needs a user with the role root",
+    remedy: "run doctor with --user, or set ETCDCTL_USER",
+  }),
   "metrics-unavailable": () => ({
     severity: "note",
     text: "metrics are not available at the client URL: disk latency, quota and open files are unknown",
@@ -111,6 +116,21 @@ export const doctorCatalog = {
   }),
 
   // Findings about this machine.
+  "service-status": (p: { unit: string; status: string }) => ({
+    severity: "note",
+    text: `its status line is: ${p.status}`,
+    remedy: `see journalctl -u ${p.unit}`,
+  }),
+  "settings-unstartable": (p: { reason: string; remedy: string }) => ({
+    severity: "problem",
+    text: `the next start would fail: ${p.reason}`,
+    remedy: p.remedy,
+  }),
+  "settings-peer-urls-differ": (p: { setting: string; urls: readonly string[]; listed: readonly string[] }) => ({
+    severity: "warning",
+    text: `${p.setting} is ${p.urls.join()}, but the other members connect to ${p.listed.join()}`,
+    remedy: "before the next restart, correct the setting, or the member's URLs with etcdctl member update",
+  }),
   "tls-verification-disabled": () => ({
     severity: "warning",
     text: "server certificates are not verified (--insecure-skip-tls-verify): anyone can impersonate a server",

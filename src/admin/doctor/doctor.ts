@@ -2,6 +2,7 @@ import { type Finding, sortBySeverity } from "../../platform/base/index.ts";
 import { type ClientTls, examineServer, examineSettings } from "./examine.ts";
 import { type BackupCheck, examineBackups } from "./examine-backups.ts";
 import { examineCluster } from "./examine-cluster.ts";
+import { examineHost, type LocalHost } from "./examine-host.ts";
 import { examineRecorder } from "./examine-recorder.ts";
 import { type ClusterFacts, isMember } from "./facts.ts";
 import { type GatherOptions, gatherFacts } from "./gather-facts.ts";
@@ -11,15 +12,18 @@ interface DoctorOptions extends GatherOptions {
   readonly clientTls?: ClientTls | undefined;
   /** The backups on this machine; not examined if absent. */
   readonly backups?: BackupCheck | undefined;
+  /** The member or proxy of this machine; not examined if absent. */
+  readonly host?: LocalHost | undefined;
 }
 
 /** Examines a cluster without changing it. @returns the findings, most severe first @throws {AdminError} */
 export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
-  const { clientTls, backups } = options;
+  const { clientTls, backups, host } = options;
   const facts = await gatherFacts(options);
   const remote = [...examineCluster(facts), ...facts.servers.flatMap((server) => examineServer(server, facts))];
   return sortBySeverity([
     ...remote.map((found) => addMemberName(found, facts)),
+    ...(host === undefined ? [] : await examineHost(host, { facts, remote })),
     ...(clientTls === undefined ? [] : await examineSettings(clientTls, facts.now)),
     ...(backups === undefined ? [] : await examineBackups(backups, facts.now)),
     ...(backups === undefined ? [] : await examineRecorder(backups, { now: options.now() })),

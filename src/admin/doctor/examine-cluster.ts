@@ -1,5 +1,6 @@
 // Findings about the cluster as a whole. Pure functions.
 import { type Finding, isDataProblem } from "../../platform/base/index.ts";
+import { needsLogin } from "../observe/members.ts";
 import { findRelease } from "../server-metrics.ts";
 import { finding } from "./catalog.ts";
 import { examineData } from "./examine-data.ts";
@@ -47,7 +48,7 @@ function examineMembers({ members, servers }: ClusterFacts): Finding[] {
     if (name !== "") continue;
     findings.push(finding("member-unstarted", aboutCluster, { memberId: id.toString(16), peerUrls }));
   }
-  const responding = servers.filter(({ status }) => status !== undefined).length;
+  const responding = servers.filter(({ status, failure }) => status !== undefined || needsLogin(failure)).length;
   if (responding < members.length && responding === servers.length) {
     findings.push(
       finding("members-not-queried", aboutCluster, { skipped: members.length - responding, members: members.length }),

@@ -3,6 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { examineCertificateExpiry, type Finding, isDataProblem } from "../../platform/base/index.ts";
 import { readCertificates } from "../../platform/pem/index.ts";
+import { needsLogin } from "../observe/members.ts";
 import { estimateQuantile, type Metrics } from "../server-metrics.ts";
 import { finding } from "./catalog.ts";
 import {
@@ -19,7 +20,7 @@ export function examineServer(server: ServerFacts, cluster: ClusterFacts): Findi
   const { endpoint, failure = null, silence = null, metrics, status } = server;
   if (!isRunning(server)) return [finding("server-unreachable", endpoint, { reason: failure, cause: silence })];
   const conditions = [...examineLeader(server, cluster), ...selectConditions(server, cluster)];
-  if (status === undefined) {
+  if (status === undefined && !needsLogin(server.failure)) {
     if (conditions.some(({ severity }) => severity === "problem")) return conditions;
     return [finding("server-error", endpoint, { message: `runs, but returns no status: ${failure}` }), ...conditions];
   }
@@ -27,10 +28,10 @@ export function examineServer(server: ServerFacts, cluster: ClusterFacts): Findi
     metrics === undefined ? [finding("metrics-unavailable", endpoint)] : examineMetrics(endpoint, metrics);
   return [
     ...conditions,
-    ...examineErrors(server, cluster),
+    ...(status === undefined ? [finding("login-required", endpoint)] : examineErrors(server, cluster)),
     ...examineEncryption(server),
     ...examineCertificate(server, cluster.now),
-    ...examineSpace(server),
+    ...(status === undefined ? [] : examineSpace(server)),
     // The p99 covers the whole uptime and reacts slowly, so the server's own report of a slow disk overrides it.
     ...measured.filter(({ code }) => code !== "wal-fsync-ok" || !hasCondition(server, "disk-slow")),
   ];

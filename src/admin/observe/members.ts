@@ -21,8 +21,10 @@ export async function fetchHeader(caller: UnaryCaller, options: CallOptions): Pr
   return header ?? etcdserverpb.ResponseHeader.create();
 }
 
-/** A read gets these errors only after a quorum has confirmed it. */
-const lateRejections = [etcdErrors.PermissionDenied.message, etcdErrors.UserEmpty.message];
+/** Whether the error means that the request needs a user, or another one. */
+export function needsLogin(message = ""): boolean {
+  return [etcdErrors.PermissionDenied, etcdErrors.UserEmpty].some((error) => message.includes(error.message));
+}
 
 /** Returns the error of a linearizable read, or undefined if the member has a quorum and has caught up. */
 export async function findReadError(caller: UnaryCaller, options: CallOptions): Promise<ClientError | undefined> {
@@ -31,6 +33,7 @@ export async function findReadError(caller: UnaryCaller, options: CallOptions): 
     return undefined;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return lateRejections.some((text) => error.message.includes(text)) ? undefined : error;
+    // Permissions are checked only after a quorum has confirmed the read.
+    return needsLogin(error.message) ? undefined : error;
   }
 }

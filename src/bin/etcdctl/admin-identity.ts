@@ -12,6 +12,8 @@ const tlsFlags = ["cacert", "cert", "key", "insecure-skip-tls-verify", "insecure
 export interface EndpointDefaults {
   /** Whether the endpoints of the other members are appended to this machine's endpoint. The default is false. */
   readonly includesOthers?: boolean;
+  /** Returns the endpoint to use if neither the user nor the admin identity names one. */
+  readonly findFallback?: () => Promise<string | undefined>;
 }
 
 /** Sets the flags for TLS, and the endpoint, unless the command line or the variables have others. */

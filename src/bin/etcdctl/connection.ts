@@ -40,7 +40,10 @@ export async function loadCommandConfig(
   defaults: EndpointDefaults = {},
 ): Promise<CommandConfig> {
   const output = prepare(invocation);
+  const { flags } = invocation;
+  const fallback = await defaults.findFallback?.();
   await useAdminIdentity(invocation, defaults);
+  if (fallback !== undefined && !flags.isGiven("endpoints")) flags.set("endpoints", fallback);
   const endpoints = await resolveEndpoints(invocation);
   if (endpoints.length === 0) {
     throw new CliError(exitCodes.badConnection, "etcdclient: no available endpoints");

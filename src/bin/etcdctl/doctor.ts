@@ -1,8 +1,9 @@
 import { diagnose } from "../../admin/doctor/doctor.ts";
 import type { ClientTls } from "../../admin/doctor/examine.ts";
 import type { BackupCheck } from "../../admin/doctor/examine-backups.ts";
+import { type LocalHost, listLocalEndpoints, readLocalHost } from "../../admin/doctor/examine-host.ts";
 import { findEndpoints } from "../../admin/doctor/find-endpoints.ts";
-import { formatFinding } from "../../platform/base/index.ts";
+import { escapeControls, formatFinding } from "../../platform/base/index.ts";
 import {
   badArguments,
   type CliInvocation,
@@ -16,18 +17,28 @@ import { loadCommandConfig } from "./connection.ts";
 export async function doctor(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("doctor command accepts no arguments");
-  const connect = await loadCommandConfig(invocation);
+  let host: LocalHost | undefined;
+  const connect = await loadCommandConfig(invocation, {
+    async findFallback() {
+      // Endpoints that the user names may belong to another cluster than this machine.
+      if (!flags.isGiven("file") && (flags.isGiven("endpoints") || flags.isGiven("discovery-srv"))) return undefined;
+      host = await readLocalHost(flags.text("file"), io.env);
+      const local = host === undefined ? [] : listLocalEndpoints(host);
+      return local.includes(`http://${flags.list("endpoints")[0]}`) ? undefined : local[0];
+    },
+  });
   const { format, text } = connect.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
   const endpoints = flags.bool("cluster") ? await findEndpoints(connect) : connect.clientOptions.endpoints;
   const findings = await diagnose({
     connect,
     endpoints,
+    host,
     comparesHashes: flags.bool("cluster"),
     now: () => io.date(),
     ...readLocalChecks(flags),
   });
-  if (format === "json") text.line(JSON.stringify(findings));
+  if (format === "json") text.line(escapeControls(JSON.stringify(findings)));
   else for (const finding of findings) text.line(formatFinding(finding));
   text.flush();
   if (findings.some(({ severity }) => severity === "problem")) throw new QuietExit(exitCodes.error);

@@ -62,6 +62,12 @@ export const memberConditionCatalog = {
     text: `cannot reach ${p.peers.join(", ")}`,
     remedy: "check that etcd runs there (systemctl status etcd), and the network between the peer URLs",
   }),
+  "peer-urls-dead": (p: { peers: readonly string[] }) => ({
+    severity: "warning",
+    text: `cannot open new connections to a peer URL of ${p.peers.join(", ")}`,
+    remedy:
+      "a restarted member may not rejoin: compare etcdctl member list with their --listen-peer-urls, correct a wrong URL with etcdctl member update, and check firewalls and peer certificates",
+  }),
   "disk-full": () => ({ severity: "problem", text: "its disk is full, so it rejects writes", remedy: spaceRemedy }),
   "disk-nearly-full": (p: { usedPercent: number; freeBytes: number }) => ({
     severity: "warning",

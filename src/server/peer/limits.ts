@@ -130,6 +130,8 @@ export const remoteUrlsMax = 16;
 
 /** The interval and the timeout of the requests to /raft/probing, which measure round-trip times. */
 export const probeIntervalMs = 4_000;
+/** How often each peer URL is tried with a new connection, while it works and is unchanged. */
+export const redialIntervalMs = 60_000;
 
 /** Each cause of errors is logged once in this time, with the number of suppressed lines. */
 export const logIntervalMs = 10_000;

@@ -257,6 +257,8 @@ export interface ProbeListener {
   /** The traits that this member reports in its responses to probes. */
   readonly traits: PeerProbe["traits"];
   probed(id: bigint, probe: PeerProbe): void;
+  /** Reports whether a member is connected, although one of its peer URLs repeatedly fails new connections. */
+  redialed(id: bigint, hasDeadUrl: boolean): void;
 }
 
 /** Counts the traffic between members. IDs are hex; sizes are bytes. */

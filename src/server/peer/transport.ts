@@ -120,7 +120,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#logLimiter = logLimiter;
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
-    this.#prober = new Prober({ ...toMember, metrics, probes });
+    this.#prober = new Prober({ ...toMember, metrics, probes, activeSinceMs: (id) => this.activeSinceMs(id) });
     this.#snapshots = new SnapshotUploader({
       ...toMember,
       deps: this.#deps,

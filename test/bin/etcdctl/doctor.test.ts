@@ -210,3 +210,38 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
   const careless = await diagnose([endpoint], [...flagsOf(client), "--insecure-skip-tls-verify"]);
   assert.match(faults(careless).join("\n"), /warning etcdctl: server certificates are not verified/);
 });
+
+test("the doctor finds what a restart would break, and needs no login to judge the quorum", async (t) => {
+  const file = join(await temporaryDirectory(t), "etcd.conf");
+  await Cluster.with({ members: [appliance, appliance] }, async (cluster) => {
+    const [one, two] = [cluster.members[0]!, cluster.members[1]!];
+    const run = (...args: string[]) => etcdctlOf.appliance([...args, `--endpoints=${one.endpoint}`], {});
+    const settings = [
+      `ETCD_DATA_DIR=${one.dataDir}`,
+      ...["LISTEN", "ADVERTISE"].map((kind) => `ETCD_${kind}_CLIENT_URLS=${one.clientUrl}`),
+      ...["LISTEN", "INITIAL_ADVERTISE"].map((kind) => `ETCD_${kind}_PEER_URLS=${one.peerUrl}`),
+    ];
+    const examine = async (line = "") => {
+      await writeFile(file, [...settings, line].join("\n"));
+      return (await etcdctlOf.appliance(["doctor", "--file", file], {})).stdout;
+    };
+    assert.doesNotMatch(await examine(), /^problem|peer/m);
+    assert.match(await examine(`ETCD_WAL_DIR=${file}.wal`), /^problem .*next start would fail.*contains no WAL/m);
+
+    const id = /^(\w+), started, m1,/m.exec((await run("member", "list")).stdout)![1]!;
+    await run("member", "update", id, `--peer-urls=${one.peerUrl},${one.peerUrl.replace("http", "https")}`);
+    assert.match(await examine(), /--initial-advertise-peer-urls is .*--listen-peer-urls is /s);
+    const isReported = async () => (await two.get("/appliance/conditions"))?.body.includes("a peer URL of m1");
+    await eventually("the dead URL is reported", isReported);
+    await run("member", "update", id, `--peer-urls=${one.peerUrl}`);
+    await eventually("the report ends", async () => (await isReported()) === false);
+
+    await run("user", "add", "root:secret");
+    await run("auth", "enable");
+    const anonymous = await diagnose([one.endpoint], ["--cluster"]);
+    assert.equal(anonymous.exit, 0);
+    assert.ok(anonymous.findings.some(({ remedy }) => remedy?.includes("--user")));
+    await two.stop();
+    assert.match(faults(await diagnose([one.endpoint], ["--command-timeout=1s"])).join(), /problem cluster: .*quorum/);
+  });
+});

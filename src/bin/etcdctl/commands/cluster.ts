@@ -259,6 +259,12 @@ The exit code is 1 if there is a problem; notes and warnings do not affect it.
   flags: [
     clusterFlag,
     {
+      name: "file",
+      kind: "string",
+      initial: "/etc/etcd/etcd.conf",
+      help: "settings file of this machine's member or proxy",
+    },
+    {
       name: "backup",
       kind: "string",
       help: "a snapshot file or a directory of them, to check their age (default: the directory of etcd-backup.service)",

@@ -62,6 +62,21 @@ const translations: Translations = {
       ? "请恢复它与其他成员的对等地址之间的网络；其机器上的 systemctl status etcd 会显示错误"
       : "请检查成员之间的网络，以及是否有半数以上的成员在运行",
   }),
+  "login-required": () => ({
+    text: "未检查其版本、数据库大小和数据：这需要具有 root 角色的用户",
+    remedy: "请使用 --user 运行 doctor，或设置 ETCDCTL_USER",
+  }),
+  "service-status": (p) => ({ text: `其状态行为：${p.status}`, remedy: `请查看 journalctl -u ${p.unit}` }),
+  "settings-unstartable": (p) => ({ text: `下次启动将会失败：${p.reason}`, remedy: `请修正设置：${p.remedy}` }),
+  "settings-peer-urls-differ": (p) => ({
+    text: `${p.setting} 为 ${p.urls.join()}，但其他成员连接的是 ${p.listed.join()}`,
+    remedy: "请在下次重启前修正该设置，或用 etcdctl member update 修正该成员的地址",
+  }),
+  "peer-urls-dead": (p) => ({
+    text: `无法与 ${p.peers.join("、")} 的某个对等地址建立新连接`,
+    remedy:
+      "成员重启后可能无法重新加入：请对比 etcdctl member list 与它们的 --listen-peer-urls，用 etcdctl member update 修正错误的地址，并检查防火墙和对等证书",
+  }),
   "peers-unreachable": (p) => ({
     text: `无法连接 ${p.peers.join("、")}`,
     remedy: "请检查那里的 etcd 是否在运行（systemctl status etcd），以及对等地址之间的网络",

@@ -192,12 +192,14 @@ function decodeBody(
 
 /** `GET /raft/probing`: to measure the round trip and compare clocks. */
 export function serveProbe(
-  { clock, probes }: RaftEndpointOptions,
+  { clock, own, probes }: RaftEndpointOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
   requireMethod(request, response, "GET");
   const now = new Date(clock.wallMs()).toISOString();
   response.setHeader("Content-Type", "application/json");
-  response.end(`${JSON.stringify({ OK: true, Now: now, traits: probes?.traits })}\n`);
+  response.end(
+    `${JSON.stringify({ OK: true, Now: now, member: formatHexId(own.memberId), traits: probes?.traits })}\n`,
+  );
 }

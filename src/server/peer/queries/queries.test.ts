@@ -31,7 +31,7 @@ test("a member returns its versions, its members and the time", async (t) => {
   assert.equal(members.headers.get("X-Etcd-Cluster-ID"), "c1");
   assert.equal(await members.text(), '[{"id":1}]\n');
   const probe: unknown = await (await fetch(`${two.url}/raft/probing`)).json();
-  assert.deepEqual(probe, { OK: true, Now: new Date(two.clock.wallMs()).toISOString() });
+  assert.deepEqual(probe, { OK: true, member: "2", Now: new Date(two.clock.wallMs()).toISOString() });
   const downgrade = await fetch(`${two.url}/downgrade/enabled`);
   assert.equal(downgrade.status, 404);
 });

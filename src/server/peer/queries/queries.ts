@@ -21,11 +21,11 @@ import {
   type UrlPicker,
 } from "../http/client.ts";
 import { clusterIdHeader, type PeerIdentity, readHeader, requestHeaders } from "../http/identity.ts";
-import { hashTimeoutMs, probeIntervalMs, promotionTimeoutMs, versionTimeoutMs } from "../limits.ts";
+import { hashTimeoutMs, probeIntervalMs, promotionTimeoutMs, redialIntervalMs, versionTimeoutMs } from "../limits.ts";
 import type { PeerHash, PeerLease, PeerMetrics, PeerProbe, PeerQueries, PeerVersions, ProbeListener } from "../port.ts";
 import { decodeInt64s, encodeInt64s, renewalBatchPath } from "./renewal-batch.ts";
 
-type ToMember = Omit<ProberOptions, "metrics">;
+type ToMember = Omit<ProberOptions, "metrics" | "activeSinceMs">;
 
 interface MemberQuery extends Partial<QueryOptions> {
   readonly path: string;
@@ -173,6 +173,7 @@ interface ProberOptions {
   readonly dial: PeerDialer;
   readonly urlsOf: (id: bigint) => UrlPicker | undefined;
   readonly metrics: PeerMetrics;
+  readonly activeSinceMs: (id: bigint) => number | undefined;
   readonly probes?: ProbeListener | undefined;
 }
 
@@ -187,10 +188,11 @@ function parseProbe(body: Buffer, wall: { readonly sentMs: number; readonly rece
   return { aheadMs: theirsMs - nearestMs || 0, traits: Object.fromEntries(traits) };
 }
 
-/** Measures how long members take to respond. Only monitoring depends on it, so failures are ignored. */
+/** Measures how long members take to respond, and tries their peer URLs. Only monitoring depends on it. */
 export class Prober {
   readonly #options: ProberOptions;
   readonly #timers = new Map<bigint, Timer>();
+  readonly #redials = new Map<bigint, { readonly link: string; readonly atMs: number; readonly hasFailed: boolean }>();
 
   constructor(options: ProberOptions) {
     this.#options = options;
@@ -200,7 +202,7 @@ export class Prober {
     this.#timers.set(
       id,
       this.#options.clock.after(probeIntervalMs, () => {
-        void this.#probe(id).finally(() => {
+        void Promise.all([this.#probe(id), this.#redial(id)]).finally(() => {
           if (this.#timers.has(id)) this.add(id);
         });
       }),
@@ -210,25 +212,46 @@ export class Prober {
   remove(id: bigint): void {
     this.#timers.get(id)?.cancel();
     this.#timers.delete(id);
+    this.#redials.delete(id);
   }
 
   stop(): void {
     for (const id of this.#timers.keys()) this.remove(id);
   }
 
+  #request(url: string, pool: "queries" | "none") {
+    const options = { headers: requestHeaders(this.#options.own), timeoutMs: probeIntervalMs, responseBytesMax, pool };
+    return exchange(this.#options, peerUrl(url, "/raft/probing"), { method: "GET", ...options });
+  }
+
+  /** Open streams outlive a change of URLs, certificates or firewall rules, but a restart needs new connections. */
+  async #redial(id: bigint): Promise<void> {
+    const { clock, urlsOf, activeSinceMs, probes } = this.#options;
+    if (probes === undefined || activeSinceMs(id) === undefined) return probes?.redialed(id, false);
+    const describeLink = () => `${activeSinceMs(id)} ${urlsOf(id)?.all}`;
+    const [link, atMs, last] = [describeLink(), clock.monotonicMs(), this.#redials.get(id)];
+    if (last?.link === link && !last.hasFailed && atMs - last.atMs < redialIntervalMs) return;
+    const leadsToMember = async (url: string): Promise<boolean> => {
+      const { status, body } = await this.#request(url, "none");
+      // Upstream etcd and older releases do not identify themselves.
+      const member = readField(JSON.parse(body.toString()), "member");
+      return status === 200 && (member === undefined || member === formatHexId(id));
+    };
+    const results = await Promise.all((urlsOf(id)?.all ?? []).map((url) => leadsToMember(url).catch(() => false)));
+    if (link !== describeLink()) return;
+    const hasFailed = results.includes(false);
+    this.#redials.set(id, { link, atMs, hasFailed });
+    probes.redialed(id, hasFailed && last?.link === link && last.hasFailed);
+  }
+
   async #probe(id: bigint): Promise<void> {
-    const { own, clock, urlsOf, metrics, probes } = this.#options;
+    const { clock, urlsOf, metrics, probes } = this.#options;
     const url = urlsOf(id)?.pick();
     if (url === undefined) return;
     const startMs = clock.monotonicMs();
     const sentMs = clock.wallMs();
     try {
-      const { status, body } = await exchange(this.#options, peerUrl(url, "/raft/probing"), {
-        method: "GET",
-        headers: requestHeaders(own),
-        timeoutMs: probeIntervalMs,
-        responseBytesMax,
-      });
+      const { status, body } = await this.#request(url, "queries");
       if (status !== 200) return;
       metrics.roundTrip(formatHexId(id), (clock.monotonicMs() - startMs) / 1000);
       probes?.probed(id, parseProbe(body, { sentMs, receivedMs: clock.wallMs() }));

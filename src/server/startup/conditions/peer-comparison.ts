@@ -40,6 +40,7 @@ export class PeerComparison implements ProbeListener {
   readonly traits: ProbeListener["traits"];
   readonly #clock: Clock;
   readonly #probes = new Map<bigint, PeerProbe & { readonly atMs: MonotonicMs }>();
+  readonly #withDeadUrl = new Set<bigint>();
 
   constructor(traits: ProbeListener["traits"], clock: Clock) {
     this.traits = traits;
@@ -50,6 +51,11 @@ export class PeerComparison implements ProbeListener {
     this.#probes.set(id, { ...probe, atMs: this.#clock.monotonicMs() });
   }
 
+  redialed(id: bigint, hasDeadUrl: boolean): void {
+    if (hasDeadUrl) this.#withDeadUrl.add(id);
+    else this.#withDeadUrl.delete(id);
+  }
+
   list(about: string, peers: readonly { readonly id: bigint; readonly name: string }[]): Finding[] {
     const nowMs = this.#clock.monotonicMs();
     for (const [id, { atMs }] of this.#probes) if (nowMs - atMs > probeValidMs) this.#probes.delete(id);
@@ -58,6 +64,8 @@ export class PeerComparison implements ProbeListener {
       return probe === undefined || name === "" ? [] : [{ ...probe, name }];
     });
     const conditions: Finding[] = [];
+    const dead = peers.filter(({ id, name }) => name !== "" && this.#withDeadUrl.has(id)).map(({ name }) => name);
+    if (dead.length > 0) conditions.push(createCondition("peer-urls-dead", about, { peers: dead.sort() }));
     const [skewed] = findOpponents(samples, ({ aheadMs }) => Math.abs(aheadMs) > clockSkewMsMax);
     if (skewed !== undefined) {
       conditions.push(createCondition("clock-differs", about, { aheadMs: -skewed.aheadMs, peer: skewed.name }));
