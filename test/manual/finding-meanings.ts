@@ -74,6 +74,7 @@ export const doctorMeanings = {
   "login-required": "Some checks were skipped, because they need a user with the role `root`",
   "service-status": "The `status` line of this machine's `unit`; shown if there is a fault",
   "settings-peer-urls-differ": "The `urls` in this machine's `setting` do not match the member's `listed` peer URLs",
+  "settings-unchecked": "Doctor could not run the check of this machine's settings",
   "settings-unstartable": "This machine's settings would stop its next start (`reason`, `remedy`)",
   "peer-urls-dead": "The member is connected to `peers`, but new connections to one of their peer URLs fail",
   "peers-unreachable": "The member cannot reach `peers`",

@@ -121,6 +121,11 @@ export const doctorCatalog = {
     text: `its status line is: ${p.status}`,
     remedy: `see journalctl -u ${p.unit}`,
   }),
+  "settings-unchecked": () => ({
+    severity: "note",
+    text: "the settings could not be checked",
+    remedy: "run etcd --check-config",
+  }),
   "settings-unstartable": (p: { reason: string; remedy: string }) => ({
     severity: "problem",
     text: `the next start would fail: ${p.reason}`,

@@ -88,9 +88,13 @@ async function examineRestart(host: LocalHost, { servers, members = [] }: Cluste
   const server = servers.find((one) => isRunning(one) && own.includes(toAddress(one.endpoint)));
   // The check binds the ports, which could fail a start that is under way. It also needs the service's files.
   if (server === undefined || !(await isReadable(settings.dataDir))) return [];
-  const { findings } = await checkConf(file === serviceFiles[0] ? [] : ["--config-file", file], env);
-  // The server itself reports an expired certificate.
-  const problems = findings.filter(({ severity, code }) => severity === "problem" && code !== "certificate-expired");
+  const checked = await checkConf(file === serviceFiles[0] ? [] : ["--config-file", file], env).catch(() => undefined);
+  if (checked === undefined) return [finding("settings-unchecked", file)];
+  // The server holds its ports, and itself reports an expired certificate.
+  const problems = checked.findings.filter(
+    ({ severity, code, params }) =>
+      severity === "problem" && code !== "certificate-expired" && params?.errno !== "EADDRINUSE",
+  );
   const listed = members.find(({ id }) => id === server.memberId)?.peerUrls ?? [];
   const mismatches = members.length > 1 && listed.length > 0 ? await comparePeerUrls(settings, listed) : [];
   return [

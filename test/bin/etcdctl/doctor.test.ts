@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdVersion } from "../../../src/platform/base/index.ts";
+import { Operator } from "../../admin/cluster/cluster-command.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { applianceMinor, waitForClusterVersion } from "../../support/cluster/versions.ts";
@@ -223,7 +224,7 @@ test("the doctor finds what a restart would break, and needs no login to judge t
     ];
     const examine = async (line = "") => {
       await writeFile(file, [...settings, line].join("\n"));
-      return (await etcdctlOf.appliance(["doctor", "--file", file], {})).stdout;
+      return (await new Operator(t, {}).run("doctor", "--file", file)).stdout;
     };
     assert.doesNotMatch(await examine(), /^problem|peer/m);
     assert.match(await examine(`ETCD_WAL_DIR=${file}.wal`), /^problem .*next start would fail.*contains no WAL/m);

@@ -67,6 +67,7 @@ const translations: Translations = {
     remedy: "请使用 --user 运行 doctor，或设置 ETCDCTL_USER",
   }),
   "service-status": (p) => ({ text: `其状态行为：${p.status}`, remedy: `请查看 journalctl -u ${p.unit}` }),
+  "settings-unchecked": () => ({ text: "无法检查设置", remedy: "请运行 etcd --check-config" }),
   "settings-unstartable": (p) => ({ text: `下次启动将会失败：${p.reason}`, remedy: `请修正设置：${p.remedy}` }),
   "settings-peer-urls-differ": (p) => ({
     text: `${p.setting} 为 ${p.urls.join()}，但其他成员连接的是 ${p.listed.join()}`,
