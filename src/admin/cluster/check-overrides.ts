@@ -52,10 +52,13 @@ export async function checkOverrides(
   if (kind !== "changed") {
     const { errors, warnings } = await checkSettings({ argv, env: {}, readFile });
     if (errors.length > 0) throw new AdminError(errors.map(({ message }) => relocate(message)).join("\n"));
-    const texts = warnings.map(({ message, fields }) =>
-      relocate(`warning: ${message}: ${Object.values(fields).join(", ")}`),
+    const unknown = assignments.filter(({ name }) =>
+      warnings.some(({ fields }) => fields["environment-variable"] === name),
     );
-    return [...notes, ...texts.filter((one) => one.includes(`${path}:`))];
+    return [
+      ...notes,
+      ...unknown.map(({ name, line }) => `warning: ${path}:${line} has no effect; ${name} is not a setting`),
+    ];
   }
   const checked = await checkConf(argv, env);
   const lines = [...notes, ...formatFindings(checked).map(relocate)];
