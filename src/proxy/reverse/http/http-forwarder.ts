@@ -6,6 +6,7 @@ import {
   request as openRequest,
   type RequestOptions,
 } from "node:http";
+import { isIP } from "node:net";
 import type { Duplex, Readable } from "node:stream";
 import { parseUrlAddress } from "../../../platform/address/index.ts";
 import type { Reservation } from "../../../platform/base/index.ts";
@@ -221,6 +222,8 @@ export class HttpForwarder {
       path: target,
       agent,
       setHost: false,
+      // Otherwise Node would verify the member's certificate for the name in the client's Host header.
+      ...(isSecure && { servername: place.host && isIP(place.host) === 0 ? place.host : "" }),
       headers: {
         ...headers,
         ...(host !== undefined && { host }),
