@@ -1,11 +1,15 @@
-// etcdctl cluster add-proxy: a join file for each host that runs a proxy. The cluster itself does not change.
+// etcdctl cluster add-proxy: a join file for each host that runs a proxy.
 
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback, urlHost } from "../../platform/address/index.ts";
+import { etcdErrors } from "../../platform/base/index.ts";
+import { findHostUser, formatHostUserSan } from "../../platform/tls/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { CaFile } from "../certs/ca-file.ts";
 import { type CaState, formatTrusted, type Issued } from "../certs/ca-state.ts";
 import { isDue } from "../certs/ensure-certificate.ts";
 import { parseCertificates } from "../certs/holder-files.ts";
+import { listMachines, unknownUsage } from "../certs/machines.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
@@ -16,6 +20,7 @@ import { type ListedProxy, listProxies } from "./list-proxies.ts";
 import { issueForMachines, type Machine } from "./machine-certificates.ts";
 import { joinInstructions, pathOf } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
+import { revokeStep } from "./remove.ts";
 import type { Task } from "./steps.ts";
 
 interface AddProxyOptions
@@ -25,11 +30,13 @@ interface AddProxyOptions
   readonly hosts: readonly Host[];
   /** Whether the proxies also serve other machines. */
   readonly isExposed: boolean;
+  /** The user of local calls without a token. */
+  readonly hostUser: string | undefined;
 }
 
 /** @throws {AdminError} */
 export async function planAddProxies(access: ClusterAccess, options: AddProxyOptions): Promise<Task> {
-  const { hosts, port, dataDir, isReadonly, isExposed } = options;
+  const { hosts, port, dataDir, isReadonly, isExposed, hostUser } = options;
   checkPort("--client-port", port);
   const members = await access.members(false);
   const taken = hosts.find(({ name }) => members.some((member) => member.name === name));
@@ -45,23 +52,40 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
     const advice = "run this where it is, or use etcdctl init --proxy with certificates of your own CA";
     throw new AdminError(`the cluster uses TLS, and the CA of etcdctl certs is not on this machine: ${advice}`);
   }
+  if (hostUser !== undefined && !isSecure) throw invalidArgument("--host-user needs a cluster with TLS");
+  const notes =
+    hostUser === undefined
+      ? ["every account on such a host can use its proxy; only authentication limits what it may do"]
+      : await checkHostUser(access, { hostUser, isExposed });
+  const ca = isSecure ? await new CaFile(await locateCa(options)).read() : undefined;
+  const names = new Set(hosts.map(({ name }) => name));
+  const known = (ca ? listMachines(ca, unknownUsage) : []).filter(
+    (one) => names.has(one.name) && one.state !== "revoked",
+  );
+  const other = known.find(({ kind }) => kind !== "proxy");
+  if (other !== undefined) throw invalidArgument(`${other.name} is already a ${other.kind}: choose another name`);
+  const outdated = known.filter((one) => ![undefined, hostUser].includes(findHostUser(one.hosts)));
+  for (const one of outdated)
+    notes.push(`${one.name} loses the user ${findHostUser(one.hosts)}, and cannot connect until it has its new file`);
   const describe = ({ name, address }: Host): Described => {
     return { format: 2, name, ...(isExposed && { address }), dataDir, port, endpoints, isReadonly };
   };
-  const current = await selectCurrentFiles(hosts.map(describe), { members, options });
-  const added = hosts.filter(({ name }) => !current.includes(name));
+  const current = await selectCurrentFiles(hosts.map(describe), { members, options, ca });
+  const added = hosts.filter(({ name }) => !current.includes(name) || outdated.some((one) => one.name === name));
   const listPaths = (some: readonly Host[]): string => some.map((host) => pathOf(options, host)).join(", ");
   const details = { files: Object.fromEntries(hosts.map((host) => [host.name, pathOf(options, host)])) };
   if (added.length === 0)
     return { title: `these files are current: ${listPaths(hosts)}`, notes: [], steps: [], details };
+  const sans = hostUser === undefined ? [] : [formatHostUserSan(hostUser)];
   const machines = added.map(
-    ({ name, address }): Machine => ({ name, kind: "proxy", hosts: isExposed ? [address] : [], keepsHosts: false }),
+    ({ name, address }): Machine => ({ name, kind: "proxy", hosts: isExposed ? [address] : sans, keepsHosts: false }),
   );
   return {
     title: `Add ${added.map(({ name }) => name).join(", ")} as ${added.length === 1 ? "a proxy" : "proxies"}`,
-    notes: ["every account on such a host can use its proxy; only authentication limits what it may do"],
+    notes,
     details,
     steps: [
+      ...(outdated.length === 0 ? [] : [revokeStep(options, outdated)]),
       {
         text: `write ${listPaths(added)}${isSecure ? ", with the certificates" : ""}`,
         async run(reporter) {
@@ -78,27 +102,51 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   };
 }
 
+/** @returns notes for the plan @throws {AdminError} */
+async function checkHostUser(
+  access: ClusterAccess,
+  { hostUser: name, isExposed }: { readonly hostUser: string; readonly isExposed: boolean },
+): Promise<string[]> {
+  if (isExposed) throw invalidArgument(`--host-user cannot be combined with --expose: other machines would be ${name}`);
+  if (findHostUser([formatHostUserSan(name)]) !== name)
+    throw invalidArgument(`--host-user ${name} is too long for a certificate: choose a shorter name`);
+  const request = etcdserverpb.AuthUserGetRequest.create({ name });
+  const user = await access.call(services["etcdserverpb.Auth"].UserGet, request).catch(({ message }: Error) => {
+    if (!message.includes(etcdErrors.UserNotFound.message))
+      throw new AdminError(`cannot get the user ${name}: ${message}`);
+  });
+  if (name === "root" || user?.roles.includes("root"))
+    throw invalidArgument(`--host-user ${name} must not be root or have the role root: choose another user`);
+  return [
+    `every account on such a host acts as ${name} while authentication is enabled, and has full access otherwise`,
+    ...(user ? [] : [`the user ${name} does not exist yet: etcdctl user add ${name} --no-password`]),
+  ];
+}
+
 type Described = Omit<ProxyJoinFile, "certificates">;
 
 /** The names of the proxies whose join files exist, with these settings and a usable certificate. */
 async function selectCurrentFiles(
   wanted: readonly Described[],
-  { members, options }: { readonly members: readonly MemberReport[]; readonly options: AddProxyOptions },
+  {
+    members,
+    options,
+    ca,
+  }: { readonly members: readonly MemberReport[]; readonly options: AddProxyOptions; readonly ca: CaState | undefined },
 ): Promise<string[]> {
   const names: string[] = [];
-  let ca: CaState | undefined;
   let proxies: readonly ListedProxy[] | undefined;
   for (const described of wanted) {
     const { name } = described;
     const file = await readJoinFile(pathOf(options, described)).catch(() => undefined);
     if (file === undefined || !isDeepStrictEqual(file, { ...described, certificates: file.certificates })) continue;
     if (described.endpoints[0]!.startsWith("https:")) {
-      ca ??= await new CaFile(await locateCa(options)).read();
       proxies ??= (await listProxies(members, options)).proxies;
       const record = ca && findUsableRecord(file, { ca, now: options.now() });
       // If the proxy that used the file is gone, the request is for its replacement, which needs its own key.
       const isConnected = proxies.some((proxy) => proxy.name === name && proxy.isConnected);
       if (record === undefined || (record.confirmedStep !== undefined && !isConnected)) continue;
+      if (findHostUser(record.hosts) !== options.hostUser) continue;
     }
     names.push(name);
   }

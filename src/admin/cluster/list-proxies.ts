@@ -2,6 +2,7 @@
 
 import { canonicalHost, stripPort } from "../../platform/address/index.ts";
 import { type ProxyContact, proxyContactsPath } from "../../platform/base/index.ts";
+import { findHostUser } from "../../platform/tls/index.ts";
 import { CaFile } from "../certs/ca-file.ts";
 import type { Issued } from "../certs/ca-state.ts";
 import { readHostSettings } from "../certs/host-settings.ts";
@@ -20,6 +21,10 @@ export interface ListedProxy {
   readonly certificateEnd: Date | null;
   readonly lastContact: Date | null;
   readonly isConnected: boolean;
+  /** The user in the certificate that it is connected with, or else in its newest one; null if there is none. */
+  readonly hostUser: string | null;
+  /** The addresses of the proxies that use its certificate, if there are several. */
+  readonly clones: readonly string[];
 }
 
 interface ProxyList {
@@ -58,6 +63,7 @@ function mergeProxies(
     ({ name }) => name,
   );
   const newest = new Map(contacts.toSorted((a, b) => b.agoMs - a.agoMs).map((one) => [one.name, one]));
+  const reports = Map.groupBy(contacts, ({ name }) => name);
   const names = [...new Set([...certificates.keys(), ...newest.keys()])].sort();
   return names.flatMap((name) => {
     const own = certificates.get(name) ?? [];
@@ -66,13 +72,20 @@ function mergeProxies(
     const contact = newest.get(name);
     // The proxy's own report is preferred, because the CA's newest certificate may not be installed yet.
     const end = contact?.certificateEndMs ?? valid?.to;
+    const current = (reports.get(name) ?? [])
+      .filter(({ agoMs }) => agoMs < connectedMs)
+      .sort((a, b) => a.agoMs - b.agoMs);
+    const verified = current.find(({ hostUser }) => hostUser !== undefined);
+    const clones = current.find((one) => one.clones?.length)?.clones ?? [];
     return {
       name,
       address: contact === undefined ? null : canonicalHost(stripPort(contact.remoteAddress)),
       version: contact?.version ?? null,
       certificateEnd: end === undefined ? null : new Date(end),
       lastContact: contact === undefined ? null : new Date(now.getTime() - contact.agoMs),
-      isConnected: contact !== undefined && contact.agoMs < connectedMs,
+      isConnected: current.length > 0,
+      hostUser: (verified === undefined ? findHostUser(valid?.hosts ?? []) : verified.hostUser) ?? null,
+      clones: clones.map((address) => canonicalHost(stripPort(address))).sort(),
     };
   });
 }

@@ -108,7 +108,7 @@ function removeStep(access: ClusterAccess, member: MemberReport): Step {
   };
 }
 
-function revokeStep(options: RemoveOptions, machines: readonly Machine[]): Step {
+export function revokeStep(options: CertPaths & Pick<RemoveOptions, "now">, machines: readonly Machine[]): Step {
   const ids = machines.map(({ id }) => id);
   return {
     text: `revoke the certificates of ${ids.join(", ")}`,

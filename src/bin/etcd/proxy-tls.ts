@@ -1,6 +1,6 @@
 // TLS of a proxy: its listeners, and its connections to members.
-import { TlsAcceptor, TlsDialer } from "../../platform/tls/index.ts";
-import { isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/service/index.ts";
+import { findProxyIdentity, TlsAcceptor, TlsDialer } from "../../platform/tls/index.ts";
+import { findExposedUrl, isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/service/index.ts";
 
 /** A proxy that renews its own files reloads them at once, so polling only has to find manual changes. */
 const renewedPolling = { pollIntervalMs: 10_000 };
@@ -14,6 +14,8 @@ export interface ProxyTls {
   readonly http1: TlsDialer;
   /** Dials the peer URLs of members. */
   readonly peers: TlsDialer;
+  /** See `ProxyDeps`. */
+  certificateEnd(): Date | undefined;
   /** Reads all files now, changed or not. */
   reload(): Promise<void>;
   stop(): void;
@@ -29,6 +31,13 @@ export async function openProxyTls(resolved: Resolved, deps: TlsDeps): Promise<P
   // As in etcd's v2 proxy, the files for peers are used if there are none for clients.
   const hasFiles = autoTls || [certFile, clientCertFile, trustedCaFile].some((file) => file !== "");
   const toMembers = hasFiles ? client : peer;
+  const findOwn = () => toMembers.reloader.current.clientIdentity?.leaf;
+  const [own, exposed] = [findOwn(), findExposedUrl(settings)];
+  const user = own && findProxyIdentity(own)?.user;
+  if (user !== undefined && exposed !== undefined) {
+    const advice = "listen on localhost only, or use a join file without --host-user";
+    throw new Error(`Cannot listen on ${exposed}: the proxy's certificate has the host user ${user}; ${advice}`);
+  }
   const listeners = [...settings.listenClientUrls, ...settings.listenClientHttpUrls, ...settings.listenMetricsUrls];
   const createDialer = (side: Side, protocol: string) =>
     new TlsDialer({
@@ -47,6 +56,7 @@ export async function openProxyTls(resolved: Resolved, deps: TlsDeps): Promise<P
     http2: createDialer(toMembers, "h2"),
     http1: createDialer(toMembers, "http/1.1"),
     peers: createDialer(peer, "http/1.1"),
+    certificateEnd: () => findOwn()?.validToDate,
     async reload() {
       await Promise.all(sides.map(({ reloader }) => reloader.reload()));
     },

@@ -36,7 +36,14 @@ import {
 } from "../../proxy/reverse/index.ts";
 import { listUrls } from "../../server/bootstrap/index.ts";
 import { fetchMembers } from "../../server/peer/index.ts";
-import { acceptAt, describeStart, groupByAddress, startServer, storeDir } from "../../server/service/index.ts";
+import {
+  acceptAt,
+  describeStart,
+  findExposedUrl,
+  groupByAddress,
+  startServer,
+  storeDir,
+} from "../../server/service/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import { describeProxy } from "./describe-proxy.ts";
 import { memberConnections } from "./member-connections.ts";
@@ -179,6 +186,7 @@ async function loadProxyOptions(
     known,
     id: `etcd-${randomBytes(8).toString("hex")}`,
     isReadonly: settings.proxy === "readonly",
+    isLocalOnly: findExposedUrl(settings) === undefined,
     advertisedUrls:
       provenance.advertiseClientUrls.source.kind === "default"
         ? []
@@ -230,6 +238,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
     ...connections,
     budget: openClientMemory(size, { clock, logger, metrics: etcd }),
     describe: () => describeProxy(settings, metrics),
+    certificateEnd: tls.certificateEnd,
     borrowDescriptor: () => limiters.client.borrow(),
     async findSeeds() {
       const clientUrls = settings.proxyEndpoints.map(({ href }) => href);
@@ -309,6 +318,7 @@ const memberOnly = [
   "initialCorruptCheck",
   "console",
   "enableGrpcGateway",
+  "grpcGatewayCertAuth",
   "enablePprof",
   "enableV2",
   "forceNewCluster",

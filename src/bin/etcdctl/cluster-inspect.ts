@@ -20,13 +20,19 @@ export async function showProxies(invocation: CliInvocation): Promise<void> {
     const advice = unreported.length < members.length ? "" : "; with TLS, run this on the machine of a member";
     reporter.warn(`Warning: the list may be incomplete: no report from ${unreported.join(", ")}${advice}`);
   }
+  for (const { name, clones } of proxies.filter((proxy) => proxy.clones.length > 0)) {
+    const advice = "give each host its own name with etcdctl cluster add-proxy";
+    reporter.warn(`Warning: ${name} is cloned: ${clones.join(", ")} use its certificate; ${advice}`);
+  }
   if (isJson) return finish(false, { proxies, unreported });
   if (proxies.length === 0) return reporter.info("No proxy is known");
   const header = ["name", "address", "version", "certificate until", "last contact"];
+  const hasUsers = proxies.some(({ hostUser }) => hostUser !== null);
+  const rows = proxies.map((proxy) => [...formatProxy(proxy), ...(hasUsers ? [proxy.hostUser ?? "-"] : [])]);
   io.stdout.write(
     asciiTable(
-      header,
-      proxies.map((proxy) => formatProxy(proxy).map(escapeControls)),
+      hasUsers ? [...header, "host user"] : header,
+      rows.map((row) => row.map(escapeControls)),
     ),
   );
 }

@@ -70,6 +70,7 @@ export async function addProxy(invocation: CliInvocation): Promise<void> {
     dataDir: flags.text("data-dir"),
     isReadonly: flags.bool("readonly"),
     isExposed: flags.bool("expose"),
+    hostUser: flags.text("host-user") || undefined,
   });
   await confirmAndRun(invocation, task);
 }

@@ -119,15 +119,27 @@ export const memberConditionCatalog = {
     text: `runs release ${p.running}, but ${p.installed ?? "another program file"} is installed`,
     remedy: `${restartRemedy}, while the other members are healthy`,
   }),
+  "proxies-cloned": (p: { certificates: number }) => ({
+    severity: "warning",
+    text: `${p.certificates} of the proxies' certificates ${p.certificates === 1 ? "is" : "are"} in use on several hosts`,
+    remedy: "find the hosts with etcdctl cluster proxies, and give each its own name with etcdctl cluster add-proxy",
+  }),
   "certificate-expiring": certificateExpiryCatalog["certificate-expiring"],
   "certificate-expired": certificateExpiryCatalog["certificate-expired"],
 } satisfies FindingCatalog;
 
 export const proxyConditionCatalog = {
-  "proxy-no-members": () => ({
+  "proxy-no-members": (p: { reason: "expired" | "rejected" | "unreachable" }) => ({
     severity: "problem",
-    text: "no member can be reached from this proxy",
-    remedy: "restore the network between the proxy and the members, or start them; the proxy's log has the errors",
+    text: {
+      expired: "the certificate of this proxy has expired",
+      rejected: "members close this proxy's connections after the TLS handshake: its certificate may be revoked",
+      unreachable: "no member can be reached from this proxy",
+    }[p.reason],
+    remedy:
+      p.reason !== "unreachable"
+        ? "write a new join file with etcdctl cluster add-proxy and run etcdctl init --from with it here, or install a new certificate of your own CA; the members' logs have the reason"
+        : "restore the network between the proxy and the members, or start them; the proxy's log has the errors",
   }),
   "proxy-no-leader": () => ({
     severity: "problem",

@@ -14,7 +14,7 @@ import { deriveMachineSerial, TlsAcceptor } from "../tls/index.ts";
 import { type IssuedFiles, TestCa } from "../tls/testing/test-ca.ts";
 import { revocationList } from "../tls/testing/test-revocations.ts";
 import { LogLines, openReloader, readGreeting } from "../tls/testing/tls-port.ts";
-import { findVerifiedCommonNames } from "../x509/index.ts";
+import { findVerifiedNames } from "../x509/index.ts";
 import { IoThreads } from "./io-threads.ts";
 import { idleThreadMs, restartDelayMs } from "./limits.ts";
 import type { Transport } from "./messages.ts";
@@ -106,8 +106,8 @@ test("a connection of a thread has its addresses and its verified identity, with
   const [first, second] = accepted;
   assert.ok(first instanceof ThreadSocket && second instanceof ThreadSocket);
   assert.deepEqual([first.remoteAddress, first.remotePort, first.localPort], ["127.0.0.1", localPort, port]);
-  assert.deepEqual(["encrypted" in first, findVerifiedCommonNames(first)], [true, ["alice", "test CA"]]);
-  assert.deepEqual(["encrypted" in second, findVerifiedCommonNames(second)], [false, []]);
+  assert.deepEqual(["encrypted" in first, findVerifiedNames(first).commonNames], [true, ["alice", "test CA"]]);
+  assert.deepEqual(["encrypted" in second, findVerifiedNames(second).commonNames], [false, []]);
 });
 
 test("clients that a thread rejects are logged and never served", async (t) => {

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Clock } from "../base/index.ts";
-import { findVerifiedCommonNames, TrustStore } from "../x509/index.ts";
+import { findVerifiedNames, TrustStore, type VerifiedNames } from "../x509/index.ts";
 import { type Credentials, serverContexts } from "./credentials.ts";
 import { type CredentialSource, type HandshakeRules, Handshakes } from "./handshakes.ts";
 import type { ProtocolOptions } from "./protocol.ts";
@@ -18,7 +18,7 @@ export interface AcceptorState extends Pick<Credentials, "identity" | "caBundle"
 
 /** The result of a handshake, for `TlsAcceptor.admit`. It is plain data, so that it can be sent between threads. */
 export interface TlsClient {
-  readonly commonNames: readonly (string | undefined)[];
+  readonly names: VerifiedNames;
   /** The data for revocation checks, or undefined if there is no client certificate. */
   readonly revocable: { readonly summary: PeerSummary; readonly remote: RemoteDescription } | undefined;
 }
@@ -67,7 +67,7 @@ export class AcceptorCopy {
     this.#handshakes.accept(raw, (socket) => {
       const summary = this.#summaries.get(socket);
       const revocable = summary && { summary, remote: describeRemote(describeSocket(socket)) };
-      onSocket(socket, { commonNames: findVerifiedCommonNames(socket), revocable });
+      onSocket(socket, { names: findVerifiedNames(socket), revocable });
     });
   }
 }

@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import { assert, type Clock, type Logger } from "../base/index.ts";
 import { LogRateLimiter } from "../host/index.ts";
-import { setVerifiedCommonNames } from "../x509/index.ts";
+import { setVerifiedNames } from "../x509/index.ts";
 import type { AcceptorState, TlsClient } from "./acceptor-copy.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 import { type HandshakeRules, Handshakes } from "./handshakes.ts";
@@ -76,7 +76,7 @@ export class TlsAcceptor {
    * Completes the checks of a connection that a copy has accepted.
    * @returns false if the caller must close it
    */
-  admit(socket: Duplex, { commonNames, revocable }: TlsClient): boolean {
+  admit(socket: Duplex, { names, revocable }: TlsClient): boolean {
     if (revocable !== undefined) {
       const reason = this.#verified.addSummary(socket, revocable.summary);
       if (reason !== undefined) {
@@ -85,7 +85,7 @@ export class TlsAcceptor {
       }
       this.#remotes.set(socket, revocable.remote);
     }
-    setVerifiedCommonNames(socket, commonNames);
+    setVerifiedNames(socket, names);
     return true;
   }
 

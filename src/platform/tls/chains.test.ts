@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { RealClock } from "../host/index.ts";
-import { findVerifiedCommonNames } from "../x509/index.ts";
+import { findVerifiedNames } from "../x509/index.ts";
 import { createCa, createEntity, type EntityOptions, type TestEntity } from "../x509/testing/test-entity.ts";
 import { extension, hex, keyUsage, sans } from "../x509/testing/write-certificate.ts";
 import { TlsDialer } from "./dialer.ts";
@@ -110,7 +110,7 @@ test("the names of a client are those of its verified chain, whatever else it se
   const admin = createCa("admin");
   const client = { sent: [leafOf(root), createCa("root", { issuer: admin }), admin], trusted: [root] };
   const { accepted } = await shakeHands(t, { server: { sent: [leafOf(root)], trusted: [root] }, client });
-  assert.deepEqual(findVerifiedCommonNames(accepted[0]!), ["leaf", "root"]);
+  assert.deepEqual(findVerifiedNames(accepted[0]!).commonNames, ["leaf", "root"]);
 });
 
 test("a revoked CA is rejected wherever it is: sent, trusted, or above a trusted one", async (t) => {

@@ -1,5 +1,5 @@
 export { readCertificates, readKey, type TlsFile, TlsFileError } from "../pem/index.ts";
-export { findCommonName } from "../x509/index.ts";
+export { findCommonName, findHostUser, findProxyIdentity, formatHostUserSan } from "../x509/index.ts";
 export { TlsAcceptor } from "./acceptor.ts";
 export { AcceptorCopy, type AcceptorState, type TlsClient } from "./acceptor-copy.ts";
 export type { AllowedNames, NameService } from "./admission.ts";

@@ -2,6 +2,7 @@
 // the chain is not used.
 import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
+import { findProxyIdentity, type ProxyIdentity } from "./proxy-identity.ts";
 import type { VerifiedPeer } from "./verify-peer.ts";
 
 /**
@@ -16,23 +17,28 @@ export function takePresented(socket: TLSSocket): X509Certificate[] {
   return presented;
 }
 
-const none: readonly string[] = [];
-const commonNames = new WeakMap<object, readonly (string | undefined)[]>();
+/** Who a verified certificate says that the peer is. It can be sent between threads. */
+export interface VerifiedNames {
+  /** The CNs of the chain, the peer's own first. */
+  readonly commonNames: readonly (string | undefined)[];
+  readonly proxy?: ProxyIdentity | undefined;
+}
 
-export function markVerified(socket: TLSSocket, { chains }: VerifiedPeer): void {
+const none: VerifiedNames = { commonNames: [] };
+const verified = new WeakMap<object, VerifiedNames>();
+
+export function markVerified(socket: TLSSocket, { chains, presented }: VerifiedPeer): void {
   socket.authorized = true;
-  setVerifiedCommonNames(
-    socket,
-    chains[0]!.map(({ subject }) => subject.commonName),
-  );
+  const commonNames = chains[0]!.map(({ subject }) => subject.commonName);
+  setVerifiedNames(socket, { commonNames, proxy: findProxyIdentity(presented[0]!.x509) });
 }
 
-/** Records the CNs of a verified chain. Call it directly if another thread has verified the certificate. */
-export function setVerifiedCommonNames(socket: object, names: readonly (string | undefined)[]): void {
-  commonNames.set(socket, names);
+/** Call it directly if another thread has verified the certificate. */
+export function setVerifiedNames(socket: object, names: VerifiedNames): void {
+  verified.set(socket, names);
 }
 
-/** The CNs of a client's verified chain, its own first; empty if its certificate has not been verified. */
-export function findVerifiedCommonNames(socket: object): readonly (string | undefined)[] {
-  return commonNames.get(socket) ?? none;
+/** There are no names unless the client's certificate has been verified. */
+export function findVerifiedNames(socket: object): VerifiedNames {
+  return verified.get(socket) ?? none;
 }

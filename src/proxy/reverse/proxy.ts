@@ -35,6 +35,8 @@ export interface ProxyOptions {
   readonly id: string;
   /** If true, writes are rejected. */
   readonly isReadonly: boolean;
+  /** No client listener can be reached from another machine. */
+  readonly isLocalOnly?: boolean;
   /** These replace the client URLs in member lists, so that clients which use the list stay on the proxy. */
   readonly advertisedUrls?: readonly string[];
   /** Access rules for plain HTTP requests. */
@@ -71,6 +73,8 @@ export interface ProxyDeps {
   readonly onInternalError: OnInternalError;
   /** What the members record about this proxy; see `formatProxyField`. */
   readonly describe?: () => string;
+  /** When the certificate that the proxy presents to members expires. */
+  certificateEnd?(): Date | undefined;
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   /** For metrics: a request completed with this HTTP status, or was dropped with the gRPC status `failure`. */
@@ -90,7 +94,7 @@ export class ClusterProxy {
   constructor(options: ProxyOptions, deps: ProxyDeps) {
     const { clock, logger, isReadonly, access, advertisedUrls = [] } = options;
     this.#clock = clock;
-    const headers = new HeaderForwarder(options.id);
+    const headers = new HeaderForwarder(options.id, options.isLocalOnly);
     const http2Limits = memberHttp2Limits(deps.budget.fullBytes);
     const shared = {
       ...options,

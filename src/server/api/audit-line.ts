@@ -3,6 +3,7 @@
 //   time         when the call ended
 //   user         the user whose permissions applied
 //   certificate  the CN of the client's certificate
+//   host         the machine in the certificate of the client's proxy
 //   remote       the client's address
 //   method       /etcdserverpb.KV/Put
 //   keys         the ranges: {"key":…}, {"prefix":…} or {"key":…,"end":…}; `key_base64` and so on if not UTF-8
@@ -38,6 +39,7 @@ export interface AuditLine extends Subject {
   readonly time: string;
   readonly user?: string | undefined;
   readonly certificate?: string | undefined;
+  readonly host?: string | undefined;
   readonly remote: string;
   readonly method: string;
   readonly outcome: string;

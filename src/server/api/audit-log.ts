@@ -184,6 +184,7 @@ export class AuditLog {
       time: new Date(clock.wallMs()).toISOString(),
       user,
       certificate: truncateName(findCommonName(peer)),
+      host: truncateName(peer.proxy?.host),
       remote,
       ...rest,
     };

@@ -1,6 +1,7 @@
 // How a client identifies itself in a call: with a token, or with the certificate of its connection.
 import { anonymous, type Identity } from "../../store/auth/index.ts";
 import type { ServerCall } from "../../wire/grpc/index.ts";
+import { intermediaryField, localClientMark } from "../../wire/http/index.ts";
 import type { Member } from "../core/index.ts";
 
 type CallCredentials = Parameters<Member["users"]["identify"]>[0];
@@ -22,7 +23,8 @@ export function extractCredentials({ metadata, peer }: Call): CallCredentials {
   return {
     token: tokenIn(metadata),
     /** A JSON gateway forwards calls over its own connection, so the certificate is not the client's. */
-    commonName: () => (metadata.get("grpcgateway-accept") === undefined ? findCommonName(peer) : undefined),
+    commonName: () => (metadata.get(intermediaryField) === undefined ? findCommonName(peer) : undefined),
+    hostUser: peer.proxy && metadata.getAll(intermediaryField).join() === localClientMark ? peer.proxy.user : undefined,
   };
 }
 

@@ -52,6 +52,8 @@ interface ClientServerOptions {
   readonly warnUnaryMs: number;
   /** The per-user limits, or undefined if there is no limits file. */
   readonly limits: UserLimits | undefined;
+  /** `--grpc-gateway-cert-auth` */
+  readonly grpcGatewayCertAuth: boolean;
   /** The output of the audit log, or undefined if the audit log is disabled. */
   readonly audit: AuditOutput | undefined;
   /** Is notified of every call that ends. It is undefined if tracing is disabled. */
@@ -90,6 +92,7 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
       receiveBytesMax,
       calls: new LocalCalls(methods, calls),
       isAuthEnabled: () => member.users.isAuthEnabled,
+      acceptsCertificateUsers: options.grpcGatewayCertAuth,
     }),
   );
   const http1 = http1Server(endpoints, logger, { onInternalError, turns });

@@ -153,6 +153,11 @@ export const checkConfigCatalog = {
     text: `the certificate is valid only from ${p.validFrom}`,
     remedy: "wait until then, or set this machine's clock if it is wrong (date -u)",
   }),
+  "host-user-exposed": (p: { user: string; url: string }) => ({
+    severity: "problem",
+    text: `other machines can reach ${p.url}, but the proxy's certificate has the host user ${p.user}`,
+    remedy: "listen on localhost only, or use a join file without --host-user",
+  }),
   "renewal-inaccessible": (p: { reason: string; owner: string; paths: readonly string[] }) => ({
     severity: "warning",
     text: `the certificates cannot renew themselves: ${p.reason}`,

@@ -20,6 +20,7 @@ import { finding } from "./catalog.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineDataDir } from "./examine-data-dir.ts";
+import { examineHostUser } from "./examine-host-user.ts";
 import { examineListeners } from "./examine-listeners.ts";
 import { examineMemberData } from "./examine-member-data.ts";
 import { examineOutputs } from "./examine-outputs.ts";
@@ -124,7 +125,7 @@ async function examineMachine(
     ...(await examineListeners(settings, { account, isRunning, isProxy })),
     ...(await examineTlsFiles(resolution, { account, now, usesDiscovery })),
     ...(await examineRenewal(settings, { account, isProxy })),
-    ...(isProxy ? [] : await examineLimits(settings.limitsFile, account)),
+    ...(isProxy ? await examineHostUser(settings) : await examineLimits(settings.limitsFile, account)),
     ...(isProxy ? [] : await examineAuthToken(settings.authToken, account)),
     ...(await examineOutputs(settings, { account, isProxy, isService: files.length > 0 })),
     ...data.findings,

@@ -1,3 +1,4 @@
+export { findExposedUrl } from "./exposed-url.ts";
 export { configErrorExitCode, FailedStarts, startServer } from "./failed-starts.ts";
 export { type Accept, acceptAt, findTransport, groupByAddress, type ListenAddress } from "./listen-addresses.ts";
 export {

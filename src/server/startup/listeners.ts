@@ -233,6 +233,7 @@ export class Listeners {
       onInternalError,
       limits,
       version: etcdVersion,
+      grpcGatewayCertAuth: settings.grpcGatewayCertAuth,
       http: (gateway) =>
         clientEndpoints(
           {

@@ -186,6 +186,7 @@ async function serve(
     metrics: metrics.etcd,
     probes,
     readMachine,
+    countClonedProxies: () => listeners.proxyContacts.countCloned(),
   });
   const status = { member, tls, conditions, isReady: () => !lifecycle.isStarting() };
   reportStatus(status, { clock, notify });

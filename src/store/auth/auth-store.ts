@@ -141,6 +141,10 @@ export class AuthStore {
     return isCovered(this.#rangesOf(identity.user, user)) ? undefined : "PermissionDenied";
   }
 
+  isRoot(user: string): boolean {
+    return this.#checkRoot({ user, revision: this.#revision }) === undefined;
+  }
+
   /** Checks for the root role. As in upstream etcd, this check ignores an outdated auth revision. */
   #checkRoot({ user: name }: Identity): EtcdErrorKind | undefined {
     if (name === "") return "UserEmpty";

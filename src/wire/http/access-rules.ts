@@ -50,3 +50,6 @@ export function corsHeaders(
   if (origin === undefined || !rules.corsOrigins.includes(origin)) return {};
   return { ...allowed, "Access-Control-Allow-Origin": origin };
 }
+
+/** Browsers send `Origin` with every POST and websocket, also to the page's own origin. Pages cannot remove either. */
+export const browserFields: readonly string[] = ["origin", "sec-fetch-site"];

@@ -1,5 +1,6 @@
 export {
   type AccessRules,
+  browserFields,
   corsHeaders,
   hostRejection,
   preflightResponse,
@@ -31,6 +32,7 @@ export {
   decodeClusterReport,
   encodeClusterReport,
   intermediaryField,
+  localClientMark,
   pushLimits,
   type ReportedMember,
 } from "./proxy-protocol.ts";

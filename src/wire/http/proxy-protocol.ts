@@ -21,9 +21,15 @@ export const pushLimits = { heartbeatMs: 1_500, reportMs: 10_000, streamMs: 60_0
 
 /**
  * A request with this field comes from an intermediary, so the connection's certificate does not identify its client.
- * etcd's JSON gateway sets it on gRPC calls for the same reason. Whoever sends it can only lose permissions.
+ * etcd's JSON gateway sets it on gRPC calls for the same reason.
  */
 export const intermediaryField = "grpcgateway-accept";
+
+/**
+ * As the only value of `intermediaryField`, it says that the client is a program on the proxy's host, which may act as
+ * the host user in the proxy's certificate. Clients cannot forge it, as proxies of every release set or add a value.
+ */
+export const localClientMark = "local-client";
 
 export interface ReportedMember {
   readonly id: bigint;

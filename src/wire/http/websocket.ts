@@ -7,6 +7,7 @@ import { PassThrough } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import type { Turns } from "../../platform/base/index.ts";
 import { type OnInternalError, reserveOnSocket } from "../http2/index.ts";
+import { browserFields } from "./access-rules.ts";
 import { type HttpRequest, type HttpResponse, isCallError } from "./http-handler.ts";
 import { pieceBytes, requestStateBytes, sendStallMs, websocketMessageBytesMax } from "./limits.ts";
 import { intermediaryField } from "./proxy-protocol.ts";
@@ -14,6 +15,7 @@ import { type Output, whileUnread } from "./unread-output.ts";
 
 /** The header of a ping or pong from a client, with its mask. */
 const controlHeadBytes = 6;
+const ignoredTokenFields = ["authorization", "grpc-metadata-authorization", "grpc-metadata-token"];
 
 interface Upgrade {
   readonly incoming: IncomingMessage;
@@ -134,7 +136,12 @@ function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers
   const [, cookieToken] = /(?:^|;\s*)token=([^;]*)/.exec(headers.get("cookie") ?? "") ?? [];
   const token = cookieToken ?? protocolToken;
   if (token !== undefined) forwarded.set("authorization", `Bearer ${token}`);
-  if (headers.has(intermediaryField)) forwarded.set(intermediaryField, "*/*");
+  for (const name of [intermediaryField, ...browserFields]) {
+    if (headers.has(name)) forwarded.set(name, headers.get(name)!);
+  }
+  // A token that is ignored must not leave its client with the user of a certificate.
+  if (token === undefined && ignoredTokenFields.some((name) => headers.has(name)))
+    forwarded.set(intermediaryField, "*/*");
   return forwarded;
 }
 

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { formatHostPort } from "../../platform/address/index.ts";
-import { findVerifiedCommonNames } from "../../platform/x509/index.ts";
+import { findVerifiedNames, type ProxyIdentity } from "../../platform/x509/index.ts";
 
 /** The other end of a connection. */
 export interface Peer {
@@ -11,6 +11,8 @@ export interface Peer {
   readonly isEncrypted: boolean;
   /** The CN of the peer's verified certificate, then those of its issuers; empty without a certificate. */
   readonly commonNames: readonly (string | undefined)[];
+  /** Set if the verified certificate is that of a proxy. */
+  readonly proxy?: ProxyIdentity | undefined;
 }
 
 function joinAddress(host: string | undefined, port: number | undefined): string {
@@ -26,6 +28,7 @@ class SocketPeer implements Peer {
   readonly localAddress: string;
   readonly isEncrypted: boolean;
   readonly commonNames: Peer["commonNames"];
+  readonly proxy: Peer["proxy"];
 
   constructor(socket: Duplex) {
     // The connections of I/O threads have addresses too; other streams have none.
@@ -36,7 +39,9 @@ class SocketPeer implements Peer {
     this.localAddress = lastLocalAddress;
     // `instanceof` would load node:tls, which takes longer than anything else in a start.
     this.isEncrypted = "encrypted" in socket;
-    this.commonNames = findVerifiedCommonNames(socket);
+    const { commonNames, proxy } = findVerifiedNames(socket);
+    this.commonNames = commonNames;
+    this.proxy = proxy;
   }
 }
 

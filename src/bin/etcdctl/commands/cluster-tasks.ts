@@ -103,8 +103,9 @@ you have added on this machine.
       operands: "NAME=ADDRESS,... [options]",
       short: "Writes join files for hosts that run a proxy to the cluster",
       long: `Run it on the machine of a member. Copy each file to its host, and run "etcdctl init --from FILE" there. Programs
-on that host then reach the cluster at http://localhost:2379. With TLS, the file contains the proxy's certificate,
-which is no user's: with authentication, clients log in as they would at a member.
+on that host then reach the cluster at http://localhost:2379. With TLS, the file contains the proxy's certificate.
+With authentication, clients log in as they would at a member, or act as the user of --host-user. Changing or
+omitting a proxy's host user revokes its former certificate.
 `,
       flags: [
         settingsFlag,
@@ -115,6 +116,11 @@ which is no user's: with authentication, clients log in as they would at a membe
           name: "expose",
           kind: "bool",
           help: "the proxies also serve other machines, at ADDRESS; with TLS, only clients with a certificate",
+        },
+        {
+          name: "host-user",
+          kind: "string",
+          help: "local calls without a token run as this user, who must not have the role root",
         },
       ],
       load: async () => (await import("../cluster.ts")).addProxy,

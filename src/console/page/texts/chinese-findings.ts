@@ -116,9 +116,20 @@ const translations: Translations = {
     text: `运行的版本为 ${p.running}，但已安装 ${p.installed ?? "另一个程序文件"}`,
     remedy: `请在其他成员健康时，${restartRemedy}`,
   }),
-  "proxy-no-members": () => ({
-    text: "此代理无法连接任何成员",
-    remedy: "请恢复代理与成员之间的网络，或启动成员；代理的日志中有错误信息",
+  "proxies-cloned": (p) => ({
+    text: `有 ${p.certificates} 个代理证书同时被多台主机使用`,
+    remedy: "请用 etcdctl cluster proxies 找出这些主机，并用 etcdctl cluster add-proxy 为每台主机指定单独的名称",
+  }),
+  "proxy-no-members": ({ reason = "unreachable" }) => ({
+    text: {
+      expired: "此代理的证书已过期",
+      rejected: "成员在 TLS 握手后关闭了此代理的连接：其证书可能已被吊销",
+      unreachable: "此代理无法连接任何成员",
+    }[reason],
+    remedy:
+      reason !== "unreachable"
+        ? "请用 etcdctl cluster add-proxy 生成新的加入文件并在此运行 etcdctl init --from，或安装自有 CA 签发的新证书；成员的日志中有具体原因"
+        : "请恢复代理与成员之间的网络，或启动成员；代理的日志中有错误信息",
   }),
   "proxy-no-leader": () => ({
     text: "此代理能连接的成员都没有领导者",

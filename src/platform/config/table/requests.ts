@@ -84,6 +84,13 @@ export const requestSettings = {
     group: "client",
     help: "Serves the v3 API as JSON over HTTP as well",
   }),
+  grpcGatewayCertAuth: setting({
+    flag: "grpc-gateway-cert-auth",
+    kind: bool,
+    default: "false",
+    group: "client",
+    help: "With client certificate authentication, JSON requests without a token run as the user in the certificate's CN. Upstream etcd has no such setting",
+  }),
   console: setting({
     flag: "console",
     kind: bool,

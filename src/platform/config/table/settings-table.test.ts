@@ -44,6 +44,7 @@ const ownFlags = [
   "client-memory-bytes",
   "console",
   "data-check-interval",
+  "grpc-gateway-cert-auth",
   "import-official-data",
   "import-upstream-data",
   "io-threads",

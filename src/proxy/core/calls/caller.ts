@@ -1,4 +1,5 @@
 import type { Metadata } from "../../../wire/grpc/index.ts";
+import { intermediaryField, localClientMark } from "../../../wire/http/index.ts";
 import type { HeaderPair } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 
@@ -9,6 +10,9 @@ export interface Caller {
   readonly metadata: readonly HeaderPair[];
 }
 
+/** It is compared by identity, so that an equal field from a client does not count. */
+export const localClientField: HeaderPair = [intermediaryField, localClientMark];
+
 const credentialNames = ["token", "authorization"];
 
 /** The fields that identify a user to members. */
@@ -18,5 +22,6 @@ export function listCredentials(metadata: Metadata): HeaderPair[] {
 
 /** Callers share a watch or a renewal only if this is equal, so that a member would treat them alike. */
 export function formatIdentity(metadata: readonly HeaderPair[]): string {
-  return JSON.stringify(metadata.filter(([name]) => name === "hasleader" || credentialNames.includes(name)));
+  const fields = metadata.filter(([name]) => name === "hasleader" || credentialNames.includes(name));
+  return JSON.stringify([metadata.includes(localClientField), fields]);
 }

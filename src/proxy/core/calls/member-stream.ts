@@ -20,6 +20,7 @@ import {
 } from "../../../wire/http2/index.ts";
 import { streamLimits } from "../limits.ts";
 import type { MemberLink } from "../members/member-link.ts";
+import { localClientField } from "./caller.ts";
 
 /** Each gRPC message starts with one byte for the compression flag and four for the length. */
 export const prefixBytes = 5;
@@ -104,7 +105,8 @@ export class MemberStream implements ResponseReceiver {
     this.#holding = new Holding(options.memory);
     const headers = link.pseudoHeaders("POST", options.path);
     headers.push(["content-type", "application/grpc"], ["te", "trailers"], ...options.metadata);
-    if (deps.hidesCertificate && connection.peer.isEncrypted) headers.push([intermediaryField, "application/grpc"]);
+    if (deps.hidesCertificate && connection.peer.isEncrypted && !options.metadata.includes(localClientField))
+      headers.push([intermediaryField, "application/grpc"]);
     this.#stream = connection.request(headers, this, false);
     this.#release = link.use({ ...options.use, cancel: () => this.#lose("stalled") });
   }

@@ -14,6 +14,9 @@ interface DialerEvents {
   findHealthy(limit: CallLimit): Promise<MemberLink>;
 }
 
+/** Begins the reason of a failure. This is all that a client sees of the rejection of its certificate. */
+export const closedAfterHandshake = "the member closed the connection after the TLS handshake";
+
 const loopback = /^\w+:\/\/(localhost|127\.0\.0\.1|\[::1\])([:/]|$)/;
 
 /** Keeps the connections to one member: tries its URLs in turn, redials, and adds connections for lanes. */
@@ -151,7 +154,8 @@ export class MemberDialer {
         if (!this.#isStopped) link.endBeside();
       },
       onLeaving: (reason) => {
-        if (!this.links.includes(link)) return dial.fail(reason);
+        if (!this.links.includes(link))
+          return dial.fail("encrypted" in socket ? `${closedAfterHandshake}: ${reason}` : reason);
         this.links = this.links.filter((other) => other !== link);
         if (this.links.length === 0) this.#failed(dial.url, reason);
       },

@@ -3,6 +3,7 @@ import { type Clock, createCondition, type Finding, type Timer } from "../../../
 import { upstreamLimits } from "../limits.ts";
 import { choose } from "./classify-health.ts";
 import type { Member, UpstreamDeps } from "./member.ts";
+import { closedAfterHandshake } from "./member-dialer.ts";
 import type { Lane, MemberLink } from "./member-link.ts";
 import type { ProbeResult } from "./probe.ts";
 import { Upstream } from "./upstream.ts";
@@ -27,6 +28,8 @@ interface PoolOptions extends UpstreamDeps {
   findObjection?(result: ProbeResult, urls: readonly string[]): string | undefined;
   /** Called when the state of a member has changed. */
   changed?(): void;
+  /** When the certificate that is presented to members expires. */
+  certificateEnd?(): Date | undefined;
   /** Whether a learner gets the requests if there is no other member. */
   readonly usesLearners?: boolean;
 }
@@ -167,7 +170,14 @@ export class MemberPool {
   listConditions(): Finding[] {
     const states = this.#upstreams.map(({ health }) => health);
     if (states.includes("fit") || states.includes("behind")) return [];
-    return [createCondition(states.includes("leaderless") ? "proxy-no-leader" : "proxy-no-members", "proxy")];
+    if (states.includes("leaderless")) return [createCondition("proxy-no-leader", "proxy")];
+    return [createCondition("proxy-no-members", "proxy", { reason: this.#explainNoMembers() })];
+  }
+
+  #explainNoMembers(): "expired" | "rejected" | "unreachable" {
+    const end = this.#options.certificateEnd?.();
+    if (end !== undefined && end.getTime() < this.clock.wallMs()) return "expired";
+    return this.#upstreams.some(({ failure }) => failure.startsWith(closedAfterHandshake)) ? "rejected" : "unreachable";
   }
 
   /** The error message for clients when no member is available. */
@@ -248,7 +258,12 @@ export class MemberPool {
   #changed(): void {
     if (this.#isStopped) return;
     const states = this.#upstreams
-      .map(({ health, impairment, state }) => [health, impairment, state?.trustDigest])
+      .map(({ health, impairment, state, failure }) => [
+        health,
+        impairment,
+        state?.trustDigest,
+        failure.startsWith(closedAfterHandshake),
+      ])
       .join();
     if (states !== this.#states) {
       this.#states = states;

@@ -1,7 +1,7 @@
 // Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
 import { unescape as percentDecode } from "node:querystring";
 import { etcdErrors } from "../../../platform/base/index.ts";
-import { intermediaryField } from "../../../wire/http/index.ts";
+import { browserFields, intermediaryField } from "../../../wire/http/index.ts";
 import {
   ConstantHeaders,
   type HeaderField,
@@ -10,6 +10,7 @@ import {
   type RequestHead,
   type ResponseHead,
 } from "../../../wire/http2/index.ts";
+import { localClientField } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
 
 /** Fields whose values are the same for many requests or responses. */
@@ -51,17 +52,27 @@ export const viaField = "via";
  */
 const certificateIsNoUser: HeaderPair = [intermediaryField, "application/grpc"];
 
+/** A request with one of these comes from a web page, or through another proxy. */
+const foreignFields = [...browserFields, intermediaryField, viaField, "forwarded", "x-forwarded-for"];
+
 export class HeaderForwarder {
   readonly #mark: string;
+  readonly #isLocalOnly: boolean;
 
-  /** `id` identifies this proxy, and is unique among all proxies. */
-  constructor(id: string) {
+  /** For the parameters, see `ProxyOptions`. */
+  constructor(id: string, isLocalOnly = false) {
+    this.#isLocalOnly = isLocalOnly;
     this.#mark = `2 ${id}`;
   }
 
   /** Whether the request has already passed through this proxy. */
   isLoop(via: string | undefined): boolean {
     return via?.includes(this.#mark) === true;
+  }
+
+  /** Whether the client may act as the host user, if the proxy's certificate has one. */
+  isLocalClient(fields: Pick<RequestHead, "get">): boolean {
+    return this.#isLocalOnly && foreignFields.every((name) => fields.get(name) === undefined);
   }
 
   /** The value of `via` for a forwarded request. */
@@ -82,7 +93,7 @@ export class HeaderForwarder {
     const fields = head.fields.filter(({ name }) => name !== "content-length");
     addFields(pairs, fields);
     pairs.push([viaField, this.via(via)]);
-    if (isSecure) pairs.push(certificateIsNoUser);
+    if (isSecure) pairs.push(this.isLocalClient(head) ? localClientField : certificateIsNoUser);
     return via === undefined && areCommon(fields) ? common.of(pairs) : pairs;
   }
 }

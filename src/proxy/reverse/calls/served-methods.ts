@@ -9,6 +9,7 @@ import {
   callMember,
   encoded,
   keepAliveMethod,
+  localClientField,
   methodAt,
   watchMethod,
 } from "../../core/index.ts";
@@ -39,6 +40,7 @@ export class ServedMethods {
     const { clock, logger, onInternalError, pool, budget, headers, advertisedUrls: clientUrls } = deps;
     const identify = ({ metadata, peer }: ServerCall): Caller => {
       const passed = [...metadata.entries()].filter(([name]) => !streamField.test(name));
+      if (headers.isLocalClient(metadata)) passed.push(localClientField);
       return { session: sessionOf(peer), metadata: [...passed, [viaField, headers.via(metadata.get(viaField))]] };
     };
     this.#isAdvertised = clientUrls.length > 0;

@@ -13,7 +13,7 @@ test("a lease renewal as JSON is forwarded before the requests that wait, unless
   };
   const proxy = new PlainProxy({
     forwarder: { forward },
-    headers: { isLoop: () => false, via: () => "proxy" },
+    headers: { isLoop: () => false, isLocalClient: () => false, via: () => "proxy" },
     turns: new Turns(new ManualClock()),
     access: { hosts: ["*"] },
     onResponse() {},

@@ -2,6 +2,7 @@ import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import { text as readText } from "node:stream/consumers";
 import { realMembersField } from "../../../client/light/index.ts";
+import { isLoopback, stripPort } from "../../../platform/address/index.ts";
 import { EtcdError, etcdErrors, type Reservation, type Turns } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
@@ -9,6 +10,8 @@ import {
   corsHeaders,
   type HttpResponse,
   hostRejection,
+  intermediaryField,
+  localClientMark,
   preflightResponse,
   type RequestTarget,
   textResponse,
@@ -175,8 +178,12 @@ export class PlainProxy {
   }
 
   #headers({ fields, host, address }: PlainRequest): OutgoingHttpHeaders {
-    const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
-    return requestFields(fields, { via: this.#options.headers.via(via), address, host });
+    const { headers } = this.#options;
+    const get = (wanted: string) => fields.find(([name]) => name.toLowerCase() === wanted)?.[1];
+    const passed = requestFields(fields, { via: headers.via(get(viaField)), address, host });
+    // Any other name may be that of a web page, whose DNS record now points here.
+    const isLocal = headers.isLocalClient({ get }) && isLoopback(stripPort(host));
+    return isLocal ? { ...passed, [intermediaryField]: localClientMark } : passed;
   }
 }
 

@@ -58,7 +58,34 @@ export const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
  */
 export function clientEndpoints(source: EndpointSource, rules: AccessRules): HttpEndpoints {
   const { console, gateway, profiles, v2 } = source;
-  const others = route({
+  const others = route(openRoutes(source));
+  const isForGateway = ({ path }: HttpRequest): boolean => gateway !== undefined && path.startsWith("/v3/");
+  const routed: HttpHandler = (request) => {
+    if (v2 !== undefined && request.path.startsWith("/v2/")) return v2(request);
+    const path = normalizePath(request.path);
+    if (path !== request.path) return redirect(request, path);
+    if (profiles !== undefined && path.startsWith("/debug/pprof/")) return profiles(request);
+    if (gateway === undefined || !isForGateway(request)) return others(request);
+    return gateway(request);
+  };
+  const open = withAccessRules(rules, (request) => routed(rewriteLegacyPath(request)));
+  return {
+    handle(received) {
+      const request = dropProxyIdentity(received);
+      // The console serves only its own page, so --cors does not apply.
+      if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
+      // It turns GET requests, which have no `Origin`, into calls of the gateway. They get no certificate's user.
+      const headers = new Map(request.headers).set(intermediaryField, "*/*");
+      return hostRejection(rules, request) ?? console({ ...request, headers });
+    },
+    acceptsWebsocket: (request) =>
+      hostRejection(rules, request) === undefined && isForGateway(rewriteLegacyPath(request)),
+  };
+}
+
+/** The paths that need no user. SECURITY.md lists them. */
+export function openRoutes(source: EndpointSource): Record<string, HttpHandler> {
+  return {
     ...monitoringRoutes(source),
     "/appliance/certificate": source.proxyCertificates ?? (() => notFound),
     [clusterReportPath]: source.clusterReport,
@@ -78,30 +105,10 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
             applianceCommit,
           })
         : methodNotAllowed("GET"),
-  });
-  const isForGateway = ({ path }: HttpRequest): boolean => gateway !== undefined && path.startsWith("/v3/");
-  const routed: HttpHandler = (request) => {
-    if (v2 !== undefined && request.path.startsWith("/v2/")) return v2(request);
-    const path = normalizePath(request.path);
-    if (path !== request.path) return redirect(request, path);
-    if (profiles !== undefined && path.startsWith("/debug/pprof/")) return profiles(request);
-    if (gateway === undefined || !isForGateway(request)) return others(request);
-    return gateway(request);
-  };
-  const open = withAccessRules(rules, (request) => routed(rewriteLegacyPath(request)));
-  return {
-    handle(received) {
-      const request = dropProxyIdentity(received);
-      // The console serves only its own page, so --cors does not apply.
-      if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
-      return hostRejection(rules, request) ?? console(request);
-    },
-    acceptsWebsocket: (request) =>
-      hostRejection(rules, request) === undefined && isForGateway(rewriteLegacyPath(request)),
   };
 }
 
-/** Clients never inherit the identity in a proxy's certificate. */
+/** Clients never inherit the CN of a proxy's certificate. */
 function dropProxyIdentity(request: HttpRequest): HttpRequest {
   if (request.headers.get(intermediaryField) === undefined) return request;
   return { ...request, peer: { ...request.peer, commonNames: [] } };

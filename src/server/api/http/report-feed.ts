@@ -68,7 +68,7 @@ export class ReportFeed {
       request.memory.isEssential = true;
       return { status: 200, headers, body: this.#stream(request) };
     }
-    this.#deps.contacts.record(request.headers.get(proxyField), peer.remoteAddress);
+    this.#deps.contacts.record(request.headers.get(proxyField), peer);
     const isLinearizable = query.has("linearizable");
     if (isLinearizable && !(await this.#tryRead())) return textResponse(503, "the linearizable read failed\n");
     return { status: 200, headers, body: encodeClusterReport(await this.#report()) };
@@ -99,13 +99,15 @@ export class ReportFeed {
     const { clock, random, contacts } = this.#deps;
     const { reportMs, heartbeatMs, streamMs } = pushLimits;
     const nowMs = clock.monotonicMs();
+    // The last entry is the proxy's own, also in a request that it forwards.
+    const processId = headers.get("via")?.split(" ").at(-1)?.slice(0, 32);
     const subscriber = {
       sentEssence: undefined,
       reportAtMs: nowMs + random.below(reportMs - tickMs),
       heartbeatAtMs: query.has("heartbeat") ? nowMs + random.below(heartbeatMs - tickMs) : Number.POSITIVE_INFINITY,
       endAtMs: nowMs + 0.75 * streamMs + random.below(streamMs / 2),
       send: undefined,
-      releaseContact: contacts.hold(headers.get(proxyField), peer.remoteAddress),
+      releaseContact: contacts.hold(headers.get(proxyField), { ...peer, processId }),
     };
     this.#subscribers.add(subscriber);
     return subscriber;

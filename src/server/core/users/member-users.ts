@@ -40,6 +40,8 @@ interface PresentedCredentials {
   readonly token: string | undefined;
   /** The CN of the caller's verified certificate, if there is one. */
   commonName(): string | undefined;
+  /** The user in the certificate of a proxy that calls for a program on its host. */
+  readonly hostUser?: string | undefined;
 }
 
 /** bcrypt ignores further bytes. */
@@ -84,6 +86,32 @@ class CurrentUser implements Identity {
   }
 }
 
+/** The role root can be granted after the certificate was issued, even while a request waits, so each use checks. */
+class HostUser implements Identity {
+  readonly #state: UserDeps["state"];
+  readonly #user: string;
+
+  constructor(state: UserDeps["state"], user: string) {
+    this.#state = state;
+    this.#user = user;
+    this.#rejectRoot();
+  }
+
+  get user(): string {
+    this.#rejectRoot();
+    return this.#user;
+  }
+
+  get revision(): number {
+    this.#rejectRoot();
+    return this.#state.auth.revision;
+  }
+
+  #rejectRoot(): void {
+    if (this.#state.auth.isRoot(this.#user)) throw etcdError("PermissionDenied");
+  }
+}
+
 /** Identifies callers, logs users in, and changes users and roles. Rejections are `EtcdError`s. */
 export class MemberUsers {
   readonly #deps: UserDeps;
@@ -103,10 +131,11 @@ export class MemberUsers {
     return this.#deps.state.auth.isEnabled;
   }
 
-  /** Identifies a caller while authentication is enabled. @throws {EtcdError} InvalidAuthToken */
-  identify({ token, commonName }: PresentedCredentials): Identity {
+  /** Identifies a caller while authentication is enabled. @throws {EtcdError} InvalidAuthToken, PermissionDenied */
+  identify({ token, commonName, hostUser }: PresentedCredentials): Identity {
     if (token !== undefined) return this.#ownerOf(token);
     if (!this.#deps.credentials.areCertificatesUsers) return anonymous;
+    if (hostUser !== undefined) return new HostUser(this.#deps.state, hostUser);
     const name = commonName();
     return name === undefined ? anonymous : new CurrentUser(this.#deps.state, name);
   }

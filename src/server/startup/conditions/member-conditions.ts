@@ -40,6 +40,7 @@ interface ConditionSources {
   readonly clock: Clock;
   readonly metrics: EtcdMetrics;
   readonly probes: Pick<PeerComparison, "list">;
+  countClonedProxies?(): number;
   readMachine(): Promise<MachineFacts>;
 }
 
@@ -64,6 +65,7 @@ export class MemberConditions {
     const { name, member, probes } = this.#sources;
     const { installed } = this.#machine;
     const running = applianceVersion;
+    const certificates = this.#sources.countClonedProxies?.() ?? 0;
     return sortBySeverity([
       ...listDataConditions(name, member.status.dataCondition),
       ...this.#examineDisk(),
@@ -71,6 +73,7 @@ export class MemberConditions {
       ...this.#examineNetwork(),
       ...this.#examineCertificates(),
       ...probes.list(name, member.status.peers),
+      ...(certificates === 0 ? [] : [createCondition("proxies-cloned", name, { certificates })]),
       ...(installed === running ? [] : [createCondition("restart-pending", name, { running, installed })]),
     ]);
   }

@@ -13,6 +13,7 @@ import {
 import type { HeaderField } from "../../http2/index.ts";
 import { JsonError } from "../../json/index.ts";
 import type { MethodDescriptor } from "../../protobuf/index.ts";
+import { browserFields } from "../access-rules.ts";
 import {
   type HttpHandler,
   type HttpRequest,
@@ -22,6 +23,7 @@ import {
   textResponse,
 } from "../http-handler.ts";
 import { pieceBytes } from "../limits.ts";
+import { intermediaryField } from "../proxy-protocol.ts";
 import { errorResponse, errorText, toHttpStatus } from "./errors.ts";
 import { RequestDecoder } from "./request-decoder.ts";
 import { escapedForHtml, messageText } from "./response-text.ts";
@@ -34,6 +36,8 @@ interface GatewayOptions {
   readonly receiveBytesMax: number;
   /** Whether authentication is enabled. */
   isAuthEnabled(): boolean;
+  /** `--grpc-gateway-cert-auth` */
+  readonly acceptsCertificateUsers?: boolean;
 }
 
 interface CallOptions extends GatewayOptions {
@@ -59,11 +63,11 @@ function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | und
 }
 
 /**
- * The gateway ignores the CN of a client certificate. Upstream rejects such requests, so that no client relies on the
- * CN.
+ * By default, the gateway ignores the CN of a client certificate. Upstream rejects such requests, so that no client
+ * relies on the CN.
  */
-function rejectCertificate({ isTls, peer }: HttpRequest, { isAuthEnabled }: GatewayOptions): HttpResponse | undefined {
-  if (!isTls || !isAuthEnabled() || !peer.commonNames[0]) return undefined;
+function rejectCertificate({ isTls, peer }: HttpRequest, options: GatewayOptions): HttpResponse | undefined {
+  if (!isTls || options.acceptsCertificateUsers || !options.isAuthEnabled() || !peer.commonNames[0]) return undefined;
   return textResponse(
     400,
     "CommonName of client sending a request against gateway will be ignored and not used as expected\n",
@@ -126,7 +130,7 @@ class GatewayCall {
 
   #reportRejection(code: StatusCode): void {
     const { path, peer } = this.#request;
-    const metadata = buildMetadata(this.#request);
+    const metadata = buildMetadata(this.#request, this.#options);
     this.#options.calls.reject({ path: routes.get(path)?.path ?? path, metadata, peer, code });
   }
 
@@ -146,7 +150,7 @@ class GatewayCall {
 
   #begin({ path }: MethodDescriptor, timeoutMs: number | undefined): LocalCall {
     const { peer, memory } = this.#request;
-    const metadata = buildMetadata(this.#request);
+    const metadata = buildMetadata(this.#request, this.#options);
     const call = this.#options.calls.begin(path, { metadata, timeoutMs, peer, memory });
     if (call === undefined) throw new StatusError(StatusCode.unimplemented, "Not Implemented");
     this.#call = call;
@@ -229,13 +233,18 @@ function errorLine(error: StatusError): string {
   return `{"error":${escapedForHtml(errorText(error))}}\n`;
 }
 
+/** The value of `intermediaryField` for the call. Only a call without one has the user in the certificate's CN. */
+function chooseMark({ headers }: HttpRequest, { acceptsCertificateUsers }: GatewayOptions): string | undefined {
+  if (browserFields.some((name) => headers.has(name))) return "";
+  return headers.get(intermediaryField) ?? (acceptsCertificateUsers ? undefined : "");
+}
+
 /** `Grpc-Metadata-X: y` becomes the metadata `x: y`. */
-function buildMetadata({ headers }: HttpRequest): Metadata {
+function buildMetadata(request: HttpRequest, options: GatewayOptions): Metadata {
   const prefix = "grpc-metadata-";
-  // Marks the call as coming from a gateway, like upstream's: then the certificate's CN is not used as the user.
-  const accept = { name: "grpcgateway-accept", value: headers.get("accept") ?? "" };
-  const fields: HeaderField[] = [{ ...accept, flaw: undefined }];
-  for (const [name, value] of headers) {
+  const mark = chooseMark(request, options);
+  const fields: HeaderField[] = mark === undefined ? [] : [{ name: intermediaryField, value: mark, flaw: undefined }];
+  for (const [name, value] of request.headers) {
     if (name === "authorization") fields.push({ name, value, flaw: undefined });
     else if (name.startsWith(prefix)) fields.push({ name: name.slice(prefix.length), value, flaw: undefined });
   }

@@ -1,0 +1,103 @@
+// Host users with a real browser, with release 1.1 and with upstream etcd.
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { test } from "node:test";
+import { buildRelease, firstFormat3Commit } from "../../../scripts/upstream/build-release.ts";
+import { missingBrowser, startBrowser } from "../../console/page/browser.ts";
+import { type Host, hangTimeout } from "../../lifecycle/host.ts";
+import { Site } from "../../lifecycle/site.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { EtcdProcess } from "../../support/etcd-process.ts";
+import { skipOutsideCi } from "../../support/skip.ts";
+import { requireUpstream } from "../../support/upstream.ts";
+
+const body = JSON.stringify({ key: btoa("app/a") });
+const noUser = /user name is empty/;
+
+/** Over JSON and gRPC. */
+function awaitPut(proxy: Host, expected: RegExp, headers = {}) {
+  const url = `http://localhost:${proxy.ports.client}`;
+  const check = async () => {
+    assert.match(await (await fetch(`${url}/v3/kv/put`, { method: "POST", body, headers })).text(), expected);
+    const { stdout, stderr } = await proxy.tryCtl(["--endpoints", url, "put", "app/a", "1", "-w", "json"]);
+    assert.match(stdout + stderr, expected);
+    return true;
+  };
+  return eventually(`${expected}`, check, hangTimeout);
+}
+
+test("a page in Chromium is not the host user, from another origin or under a name that resolves to the proxy", async (t) => {
+  if (missingBrowser !== undefined) return skipOutsideCi(t, missingBrowser);
+  const site = await Site.create(t, { size: 1, initFlags: ["ETCD_IO_THREADS=2"] });
+  const web = await site.addProxy("web", "--host-user", "app");
+  const { context, stop } = await startBrowser();
+  t.after(stop);
+  const page = await context.newPage();
+  const [own, rebound] = [`localhost:${web.ports.client}`, `page.localhost:${web.ports.client}`];
+  for (const [from, to] of [
+    [`localhost:${site.proxy.ports.client}`, own],
+    [rebound, rebound],
+    [own, own],
+  ]) {
+    await page.goto(`http://${from}/livez`);
+    const responses = await page.evaluate(
+      async ({ url, body }) => {
+        await fetch(url, { method: "POST", body, mode: "no-cors", referrerPolicy: "no-referrer" });
+        const socket = new WebSocket(url);
+        socket.onopen = () => socket.send(body);
+        const message = await new Promise<string>((resolve, reject) => {
+          socket.onmessage = ({ data }) => resolve(data);
+          socket.onerror = reject;
+        });
+        return [message, await (await fetch(url, { method: "POST", body })).text()];
+      },
+      { url: `http://${to}/v3/kv/put`, body },
+    );
+    for (const response of responses) assert.match(response, noUser);
+  }
+  assert.equal(await site.members[0]!.ctl("get", "app/a"), "");
+  await awaitPut(web, /"revision"/);
+});
+
+test("members and proxies of 1.1 grant no host user, and a renewal by them keeps it", async (t) => {
+  const program = await buildRelease(firstFormat3Commit);
+  const site = await Site.create(t, { size: 1 });
+  const [m1, web] = [site.members[0]!, await site.addProxy("web", "--host-user", "app")];
+  await m1.stop();
+  m1.start({}, [program]);
+  await awaitPut(web, noUser);
+  site.advanceClock(300);
+  assert.ok(await web.log.shows(/renewed the certificate/, { ...hangTimeout, from: 0 }));
+  await Promise.all([m1.restart(), web.restart()]);
+  await awaitPut(web, /"revision"/);
+  await web.stop();
+  web.start({}, [program]);
+  await awaitPut(web, noUser, { "grpcgateway-accept": "local-client" });
+});
+
+test("an upstream member grants no host user", async (t) => {
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const site = await Site.create(t, { size: 1 });
+  const [m1, web] = [site.members[0]!, await site.addProxy("web", "--host-user", "app")];
+  await Promise.all([m1.stop(), web.stop()]);
+  const peerUrl = `http://${m1.address}:${m1.ports.peer}`;
+  const upstream = new EtcdProcess(
+    [
+      requireUpstream(t, "etcd")!,
+      ...[`--data-dir=${m1.at("upstream")}`, `--listen-peer-urls=${peerUrl}`],
+      ...[`--initial-advertise-peer-urls=${peerUrl}`, `--initial-cluster=default=${peerUrl}`],
+      ...[`--listen-client-urls=${m1.clientUrl}`, `--advertise-client-urls=${m1.clientUrl}`],
+      ...[`--cert-file=${m1.at("pki/m1.crt")}`, `--key-file=${m1.at("pki/m1.key")}`],
+      ...[`--trusted-ca-file=${m1.at("pki/ca.crt")}`, "--client-cert-auth"],
+    ],
+    { env: {} },
+  );
+  t.after(() => upstream.kill());
+  rmSync(web.at("data"), { recursive: true });
+  web.start();
+  await awaitPut(web, /"revision"/);
+  for (const command of ["user add root:x", "user grant-role root root", "auth enable"]) {
+    await web.ctl(`--endpoints=http://localhost:${web.ports.client}`, ...command.split(" "));
+  }
+  await awaitPut(web, noUser);
+});
