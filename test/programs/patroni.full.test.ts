@@ -1,12 +1,15 @@
 // The real Patroni and PostgreSQL on three members, over the JSON gateway and the v2 API side by side.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Site } from "../lifecycle/site.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { notesOf, type PatroniCluster, type Roles } from "./patroni/patroni-cluster.ts";
+import { notesOf, PatroniCluster, type Roles } from "./patroni/patroni-cluster.ts";
+import { PatroniNode } from "./patroni/patroni-node.ts";
 import { type PatroniSetup, patroniPackages, withPatroni } from "./patroni/with-patroni.ts";
-import { routes } from "./support/etcd-setup.ts";
+import { routes, withLogs } from "./support/etcd-setup.ts";
 import { install, missingMicromamba } from "./support/install.ts";
+import { hangMs } from "./support/run-to-success.ts";
 
 /** What a node logs when it gives up the primary's role, takes it, or finds the lock free. */
 const roleChange = /^.*(demot|promot|failed to update leader lock|Lock owner: None).*$/gim;
@@ -69,3 +72,39 @@ for (const route of routes) {
     });
   });
 }
+
+test("Patroni needs no secret behind a proxy with a host user, and cannot read outside its prefix", async (t) => {
+  const bin = await install(patroniPackages);
+  if (bin === undefined) return skipOutsideCi(t, missingMicromamba);
+  const directory = await temporaryDirectory(t);
+  const site = await Site.create(t);
+  const m1 = site.members[0]!;
+  for (const command of [
+    "role add patroni",
+    "role grant-permission patroni readwrite /service/main/ --prefix",
+    "user add patroni --no-password",
+    "user grant-role patroni patroni",
+  ])
+    await m1.ctl(...command.split(" "));
+  const nodes: PatroniNode[] = [];
+  const start = async (name: string, scope: string) => {
+    const proxy = await site.addProxy(name, "--host-user", "patroni");
+    const store = { etcd3: { hosts: `localhost:${proxy.ports.client}`, use_proxies: true } };
+    nodes.push(await PatroniNode.start(name, { bin, directory, scope, store }));
+    return nodes.at(-1)!;
+  };
+  try {
+    const cluster = new PatroniCluster([await start("db1", "main"), await start("db2", "main")]);
+    await switchOver(cluster);
+    await cluster.renewsLock();
+    const { primary } = await cluster.roles();
+    assert.equal(await m1.ctl("get", "/service/main/leader", "--print-value-only"), `${primary.name}\n`);
+    const outsider = await start("db3", "other");
+    assert.ok(await outsider.log.shows(/permission denied/, { withinMs: hangMs, from: 0 }));
+    assert.equal(await m1.ctl("get", "/service/other/", "--prefix"), "");
+  } catch (error) {
+    throw withLogs(error, Object.fromEntries(nodes.map(({ name, log }) => [name, log.text])));
+  } finally {
+    await Promise.all(nodes.map((node) => node.kill()));
+  }
+});
