@@ -54,7 +54,7 @@ const nativeModules: Plugin = {
 const shippedConfInside: Plugin = {
   name: "shipped-conf-inside",
   setup({ onLoad }) {
-    onLoad({ filter: /\/admin\/init\/shipped-conf\.ts$/ }, async () => {
+    onLoad({ filter: /\/admin\/settings\/shipped-conf\.ts$/ }, async () => {
       const conf = await readFile(join(root, "etc", "etcd.conf"), "utf8");
       return { contents: `export const shippedConf = () => ${JSON.stringify(conf)};`, loader: "js" };
     });

@@ -42,6 +42,7 @@ export async function simulateProxy(joinFile: string, clock: Clock): Promise<Sim
   const tls = await openProxyTls(resolution, { clock, logger, metrics: metrics.etcd });
   let known: ProxyOptions["known"];
   const deps: ProxyDeps = {
+    endpoints: [],
     ...memberConnections(tls, {}),
     budget: testBudget(2 ** 26).budget,
     describe: () => describeProxy(settings, metrics),

@@ -13,19 +13,28 @@ export interface CheckResult {
   readonly findings: readonly Finding[];
 }
 
+/** Matches the subject of a finding about a certificate, key or CRL. */
+export const tlsFileFlag: RegExp = /^--(peer-|client-)*(cert|key|trusted-ca|crl)-file$/;
+
 /** The output is a few lines. Anything beyond this limit is dropped. */
 const outputBytesMax = 1024 * 1024;
 
 /**
  * @param args - In addition to --check-config; none for the settings of the service.
+ * @param variables - The settings to check. Those in `env` are ignored.
  * @throws {AdminError} if etcd cannot be run
  */
-export async function checkConf(args: readonly string[], env: Environment): Promise<CheckResult> {
+export async function checkConf(
+  args: readonly string[],
+  env: Environment,
+  variables: ReadonlyMap<string, string> = new Map(),
+): Promise<CheckResult> {
   const [program, ...before] = etcdProgram();
   const child = spawn(program, [...before, "--check-config=json", ...args], {
     env: {
       ...Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
       ...(args[0] === "--config-file" && listInstanceVariables(args[1]!)),
+      ...Object.fromEntries([...variables].filter(([name]) => name.startsWith("ETCD_"))),
       // The single executable contains all programs, and this variable selects which one runs.
       APPLIANCE_PROGRAM: "etcd",
     },

@@ -2,7 +2,7 @@
 // certificate of this machine's member is enough.
 
 import { formatHostPort, isWildcard } from "../platform/address/index.ts";
-import type { ClusterMember } from "../platform/base/index.ts";
+import { type ClusterMember, type TlsReport, tlsReportPath } from "../platform/base/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { fetchPage, type Page } from "./fetch-page.ts";
 
@@ -92,4 +92,15 @@ export async function queryUpstreamVersion(tls: PeerTls | undefined, peerUrl: st
   const { text } = await queryPeer(tls, peerUrl, "/version");
   const versions = JSON.parse(text) as { readonly etcdserver: string; readonly appliance?: string };
   return versions.appliance === undefined ? versions.etcdserver : undefined;
+}
+
+/** Undefined for upstream etcd and releases before 1.2. @throws {Error} if no URL responds */
+export async function queryTlsReport(
+  tls: PeerTls | undefined,
+  peerUrls: readonly string[],
+): Promise<TlsReport | undefined> {
+  const { status, text } = await Promise.any(peerUrls.map((url) => queryPeer(tls, url, tlsReportPath))).catch(
+    ({ errors }: AggregateError) => Promise.reject(new Error(`${peerUrls[0]}: ${errors[0]?.message}`)),
+  );
+  return status === 200 ? (JSON.parse(text) as TlsReport) : undefined;
 }

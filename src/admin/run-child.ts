@@ -21,15 +21,21 @@ const signaledExitCode = 255;
 export function runChild(
   [program, ...args]: readonly [string, ...string[]],
   env: Environment,
-  { isDiagnostic = false }: { readonly isDiagnostic?: boolean } = {},
+  {
+    isDiagnostic = false,
+    timeoutMs,
+  }: { readonly isDiagnostic?: boolean; readonly timeoutMs?: number | undefined } = {},
 ): Promise<ChildExit> {
   return new Promise((resolve) => {
     const child = spawn(program, args, { env: restoreNodeVariables(env), stdio: ["ignore", isDiagnostic ? 2 : 1, 2] });
+    // Node fires a timer with a longer delay at once.
+    if (timeoutMs && timeoutMs < 2 ** 31) setTimeout(() => child.kill(), timeoutMs).unref();
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });
     });
     child.once("exit", (code, signal) => {
       if (code === 0) resolve({ kind: "succeeded" });
+      else if (child.killed) resolve({ kind: "failed", exitCode: signaledExitCode, text: "timed out" });
       else if (code !== null) {
         resolve({ kind: "failed", exitCode: code, text: `exit status ${code}` });
       } else {

@@ -2,11 +2,11 @@
 // with the files, so it needs no record of earlier commands, and also notices changes that were made by hand.
 
 import { readFile, readlink } from "node:fs/promises";
-import { readServiceFile, scanAssignments, splitWords } from "../platform/config/index.ts";
+import { readServiceFile, readServiceSettings, splitPair } from "../platform/config/index.ts";
 import { backupVariablePrefix } from "./backup/settings.ts";
 import { ioFailure } from "./error.ts";
 import { isBootstrapVariable } from "./init/operator-settings.ts";
-import { findUnitName, showUnit } from "./service.ts";
+import { findUnitName, readUnit, showUnit } from "./service.ts";
 
 export interface ServiceState {
   readonly unit: string;
@@ -24,17 +24,13 @@ type Variables = ReadonlyMap<string, string>;
 export async function readServiceState(settingsFile: string): Promise<ServiceState | undefined> {
   const unit = findUnitName(settingsFile);
   if (unit === undefined) return undefined;
-  const lines = await showUnit(unit, ["MainPID", "UnitFileState", "Environment", "EnvironmentFiles"]);
-  const select = (name: string): string[] => lines.map(splitPair).flatMap(([key, text]) => (key === name ? text : []));
-  const running = await inspectProcess(Number(select("MainPID")[0] ?? 0));
-  const common = { unit, isEnabled: select("UnitFileState")[0] === "enabled" };
+  const properties = new Map((await showUnit(unit, ["MainPID", "UnitFileState"])).map(splitPair));
+  const running = await inspectProcess(Number(properties.get("MainPID") ?? 0));
+  const common = { unit, isEnabled: properties.get("UnitFileState") === "enabled" };
   if (running === undefined) return { ...common, isRunning: false, changedSettings: [], isProgramReplaced: false };
-  const configured = new Map(select("Environment").flatMap(splitWords).map(splitPair));
-  for (const entry of select("EnvironmentFiles")) {
-    const { text, systemdText = text } = await readServiceFile(entry.replace(/ \(ignore_errors=.*/, ""), readFile);
-    for (const { name, value } of scanAssignments(systemdText)) configured.set(name, value);
-  }
-  const changedSettings = compareSettings(running.variables, configured);
+  const definition = await readUnit(unit);
+  const files = await Promise.all((definition?.files ?? []).map((path) => readServiceFile(path, readFile)));
+  const changedSettings = compareSettings(running.variables, readServiceSettings(files, definition).variables);
   return { ...common, isRunning: true, changedSettings, isProgramReplaced: running.isReplaced };
 }
 
@@ -51,12 +47,10 @@ async function inspectProcess(pid: number): Promise<{ variables: Variables; isRe
 
 function compareSettings(running: Variables, configured: Variables): string[] {
   const needsRestart = (name: string): boolean =>
-    /^(ETCD_\w+|DAEMON_ARGS)$/.test(name) && !name.startsWith(backupVariablePrefix) && !isBootstrapVariable(name);
+    /^(ETCD_\w+|DAEMON_ARGS)$/.test(name) &&
+    !name.startsWith(backupVariablePrefix) &&
+    !isBootstrapVariable(name) &&
+    name !== "ETCD_IMPORT_UPSTREAM_DATA";
   const names = [...new Set([...running.keys(), ...configured.keys()])].filter(needsRestart);
   return names.filter((name) => (running.get(name) ?? "") !== (configured.get(name) ?? "")).sort();
-}
-
-function splitPair(text: string): [string, string] {
-  const [name = "", ...value] = text.split("=");
-  return [name, value.join("=")];
 }

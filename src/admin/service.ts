@@ -1,7 +1,7 @@
 // The systemd service of a member.
 import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
-import { serviceFiles } from "../platform/config/index.ts";
+import { parseServiceUnit, type ServiceUnit, serviceFiles } from "../platform/config/index.ts";
 import { recordChange } from "./durable-changes.ts";
 import { WaitNotes } from "./waiting.ts";
 
@@ -67,6 +67,11 @@ export async function explainStart<T>(unit: string, start: Promise<T>): Promise<
 /** The lines `Property=value` of a unit; none if systemd does not run here. */
 export async function showUnit(unit: string, properties: readonly string[]): Promise<string[]> {
   return (await systemctl(["show", `--property=${properties.join()}`, unit])).stdout.split("\n");
+}
+
+/** The unit with its drop-ins. Undefined if systemd cannot be queried, or has no such unit. */
+export async function readUnit(unit: string): Promise<ServiceUnit | undefined> {
+  return parseServiceUnit(await showUnit(unit, ["Environment", "EnvironmentFiles", "ExecStart"]));
 }
 
 async function runSystemctl(args: readonly string[]): Promise<void> {

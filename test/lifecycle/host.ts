@@ -1,7 +1,7 @@
 // One machine of a site: its directory stands for /etc/etcd and /var/lib, and it has an address and ports of its own.
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type CommandResult, Conversation } from "../support/command.ts";
 import { EtcdProcess } from "../support/etcd-process.ts";
@@ -53,6 +53,27 @@ export class Host {
 
   get clientUrl(): string {
     return `https://${this.address}:${this.ports.client}`;
+  }
+
+  /** Without TLS, etcdctl has no admin identity that would select the endpoint. */
+  get plainFlags(): string[] {
+    return existsSync(this.at("pki")) ? [] : ["--endpoints", `http://${this.address}:${this.ports.client}`];
+  }
+
+  /** The content of all files outside the data directory, by path. */
+  readFiles(): Record<string, string> {
+    const paths = globSync("**/*", { cwd: this.directory, exclude: (path) => /^data/.test(path) });
+    const read = (path: string) => (statSync(this.at(path)).isFile() ? readFileSync(this.at(path), "latin1") : "");
+    return Object.fromEntries(paths.map((path) => [path, read(path)]));
+  }
+
+  /** Asserts that the command fails with this message, and has changed no file. */
+  async refuses(args: readonly string[], message: RegExp): Promise<void> {
+    const before = this.readFiles();
+    const { exit, stdout, stderr } = await this.tryCtl(args);
+    assert.match(stderr, message, `etcdctl ${args.join(" ")}\n${stdout}${stderr}`);
+    assert.notEqual(exit, 0);
+    assert.deepEqual(this.readFiles(), before, `etcdctl ${args.join(" ")} has changed a file`);
   }
 
   get portFlags(): string[] {

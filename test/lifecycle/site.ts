@@ -40,19 +40,20 @@ export class Site implements Installation {
   /**
    * @param size - The number of members, at most four.
    * @param startDays - How far the clock is ahead at first.
+   * @param isPlain - Leaves out TLS and users.
    * @param parent - The directory for the machines' files.
    */
   static async create(
     t: Teardown,
-    { size = 3, startDays = 0, initFlags = [] as readonly string[], parent = fastDataParent } = {},
+    { size = 3, startDays = 0, initFlags = [] as readonly string[], parent = fastDataParent, isPlain = false } = {},
   ): Promise<Site> {
     const site = new Site(parent);
     t.after(() => site.#dispose());
     site.advanceClock(startDays);
     const restart = (name: string) => site.members.find((host) => host.name === name)!.restart();
     site.restartFlags = ["--restart-command", await restartCommand(t, restart)];
-    await site.#createCluster(size, initFlags);
-    await site.#enableUsers();
+    await site.#createCluster(size, isPlain ? initFlags : ["--tls", ...initFlags]);
+    if (!isPlain) await site.enableUsers();
     site.proxy = await site.addProxy("p1");
     return site;
   }
@@ -107,7 +108,7 @@ export class Site implements Installation {
   async waitUntilHealthy(): Promise<void> {
     await eventually(
       "all members are healthy",
-      () => this.members[0]!.ctl("endpoint", "health", "--cluster"),
+      () => this.members[0]!.ctl(...this.members[0]!.plainFlags, "endpoint", "health", "--cluster"),
       hangTimeout,
     );
   }
@@ -123,16 +124,20 @@ export class Site implements Installation {
     this.members = [first];
     for (let n = 2; n <= size; n++) this.members.push(await this.addHost(`m${n}`, addresses[n - 1]!, first.ports));
     const list = this.members.map(({ name, address }) => `${name}=${address}`).join();
-    const place = ["--name", "m1", "--data-dir", first.at("data"), ...first.portFlags];
-    const printed = await first.ctl("init", "--tls", "--cluster", list, ...place, ...flags);
+    const place = (host: Host) => ["--name", host.name, "--data-dir", host.at("data"), ...host.portFlags];
+    const printed = await first.ctl("init", "--cluster", list, ...place(first), ...flags);
+    for (const host of flags.includes("--tls") ? [] : this.members.slice(1)) {
+      await host.ctl("init", "--cluster", list, ...place(host), "--token", /--token (\S+)/.exec(printed)![1]!);
+    }
     await copyFiles(printed, { from: first, to: this.members });
     for (const host of this.members) host.start();
     await this.waitUntilHealthy();
   }
 
-  async #enableUsers(): Promise<void> {
+  async enableUsers(root = "root --no-password"): Promise<void> {
+    const host = this.members.at(-1)!;
     for (const command of [
-      "user add root --no-password",
+      `user add ${root}`,
       "user grant-role root root",
       "role add app",
       "role grant-permission app readwrite app/ --prefix",
@@ -140,7 +145,7 @@ export class Site implements Installation {
       "user grant-role app app",
       "auth enable",
     ]) {
-      await this.members.at(-1)!.ctl(...command.split(" "));
+      await host.ctl(...host.plainFlags, ...command.split(" "));
     }
   }
 

@@ -21,8 +21,8 @@ export class Writer {
   #loop: Promise<void> | undefined;
   #isPaused = true;
 
-  constructor(proxy: Host) {
-    this.#client = new LightClient({ endpoints: [`http://localhost:${proxy.ports.client}`], credentials: appUser });
+  constructor(proxy: Host, endpoints = [`http://localhost:${proxy.ports.client}`]) {
+    this.#client = new LightClient({ endpoints, credentials: appUser });
   }
 
   resume(): void {

@@ -1,6 +1,6 @@
 // Finds the endpoint, CA bundle and admin certificate with which etcdctl connects to this machine's cluster.
 
-import { canonicalHost, urlHost } from "../../platform/address/index.ts";
+import { canonicalHost, isWildcard, urlHost } from "../../platform/address/index.ts";
 import { readTrusted } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "./host-settings.ts";
 import { identityFile } from "./identity-files.ts";
@@ -32,6 +32,16 @@ export async function findAdminAccess(
   );
   if (!isReadable || (endpoints !== undefined && !(await areMembers(host, endpoints)))) return undefined;
   return { endpoint, caFile, identityFile: file };
+}
+
+/** The client URL of this machine's member, if it has no TLS and does not listen at etcdctl's default endpoint. */
+export async function findPlainEndpoint(settingsFile: string): Promise<string | undefined> {
+  const host = await readHostSettings(settingsFile).catch(() => undefined);
+  const hasDefault = host?.settings.listenClientUrls.some(
+    (url) =>
+      url.kind === "tcp" && url.port === 2379 && (isWildcard(url.host) || /^(localhost|127\.0\.0\.1)$/.test(url.host)),
+  );
+  return hasDefault ? undefined : host?.clientUrls.find((url) => url.startsWith("http:"));
 }
 
 /** The client URLs that the members have now, which differ from the settings after an interrupted move. */

@@ -3,10 +3,12 @@
 import { X509Certificate } from "node:crypto";
 import { pathExists } from "../../platform/host/index.ts";
 import { invalidArgument } from "../error.ts";
-import type { Ca, HolderRecord } from "./ca.ts";
-import type { Distributor, Recipient } from "./distributor.ts";
+import { Ca, type HolderRecord } from "./ca.ts";
+import { Distributor, type Recipient } from "./distributor.ts";
 import { listPaths, loadCertificates } from "./holder-files.ts";
+import type { HostSettings } from "./host-settings.ts";
 import { createMachineId, loadMachineId, parseMachineName } from "./machine-id.ts";
+import { type CertPaths, locateCa } from "./paths.ts";
 import { dayMs, findDueMs } from "./signing.ts";
 
 export interface HolderRequest extends Recipient {
@@ -31,9 +33,7 @@ interface IssueOptions {
 export async function ensureCertificate(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
   const { ca, distributor, now, isForced = false } = options;
   const holder = ca.issued.find(({ name, revokedAt }) => name === request.name && revokedAt === undefined);
-  if (holder !== undefined && holder.kind !== request.kind) {
-    throw invalidArgument(`${request.name} is already a ${holder.kind}: choose another name`);
-  }
+  checkKind(request, holder?.kind);
   const isKept =
     !isForced &&
     holder !== undefined &&
@@ -53,6 +53,26 @@ export async function ensureCertificate(request: HolderRequest, options: IssueOp
   const names = request.hosts.length === 0 ? "" : ` (${request.hosts.join(", ")})`;
   const text = `${action} certificate for ${request.name}, valid until ${end.toISOString().slice(0, 10)}${names}`;
   return { text, written: [...written, ...(made?.written ?? [])] };
+}
+
+/** Changes nothing, and needs no CA yet. @throws {AdminError} if `ensureCertificate` would refuse any recipient */
+export async function checkRecipients(
+  recipients: readonly Recipient[],
+  options: CertPaths & { readonly now: Date; readonly host: HostSettings | undefined },
+): Promise<void> {
+  const paths = { ...options, writeLog: { isDryRun: true, paths: new Set<string>() } };
+  const ca = await Ca.open(await locateCa(paths), { now: options.now, ifMissing: "create" });
+  const distributor = await Distributor.begin(ca, paths, options.host);
+  const kinds = new Map(ca.holders.map(({ name, kind }) => [name, kind]));
+  for (const recipient of recipients) {
+    checkKind(recipient, kinds.get(recipient.name));
+    kinds.set(recipient.name, recipient.kind);
+    await distributor.check(recipient);
+  }
+}
+
+function checkKind({ name, kind }: Recipient, existing: Recipient["kind"] = kind): void {
+  if (existing !== kind) throw invalidArgument(`${name} is already a ${existing}: choose another name`);
 }
 
 /** Issues and writes the holder's certificate, and the identities of a member's machine. */

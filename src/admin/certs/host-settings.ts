@@ -1,21 +1,11 @@
 // What the settings of this machine's member imply for its certificates: host names and file paths.
 
-import { readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { isWildcard } from "../../platform/address/index.ts";
-import {
-  checkSettings,
-  type EtcdUrl,
-  type RunResolution,
-  readServiceFile,
-  readServiceSettings,
-  type Settings,
-  type SettingsCheck,
-  serviceFiles,
-} from "../../platform/config/index.ts";
+import type { EtcdUrl, RunResolution, Settings } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
-import { listInstanceVariables } from "../service.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
 import { filesIn, type HolderFiles } from "./holder-files.ts";
 import { memberSan } from "./signing.ts";
 
@@ -64,8 +54,9 @@ export function tlsSettings({ pairs, caBundle, revoked }: HolderFiles, renews: b
 
 /** Undefined if the file does not exist, or is for a proxy. @throws {AdminError} for invalid settings */
 export async function readHostSettings(file: string): Promise<HostSettings | undefined> {
-  if (!(await pathExists(file))) return undefined;
-  const settings = await readMemberSettings(file);
+  const config = await MachineConfig.read(file);
+  if (!config.isSetUp && !(await pathExists(file))) return undefined;
+  const settings = await readMemberSettings(config);
   return settings.proxy === "off" ? describeHost(settings, certificateDirectory(file)) : undefined;
 }
 
@@ -98,25 +89,15 @@ export function describeHost(settings: Settings, directory: string): HostSetting
  * Returns the effective settings of a member that starts with this settings file.
  * @throws {AdminError} for invalid settings
  */
-export async function readMemberSettings(file: string): Promise<Settings> {
+export async function readMemberSettings(file: string | MachineConfig): Promise<Settings> {
   return (await resolveMemberSettings(file)).settings;
 }
 
 /** Like `readMemberSettings`, with the source of each value. @throws {AdminError} */
-export async function resolveMemberSettings(file: string): Promise<RunResolution> {
-  const { errors, resolution } = await resolveSettings(file);
+export async function resolveMemberSettings(file: string | MachineConfig): Promise<RunResolution> {
+  const { errors, resolution } = await (typeof file === "string" ? await MachineConfig.read(file) : file).resolve();
   if (resolution === undefined) throw new AdminError(errors[0]!.message);
   return resolution;
-}
-
-/** The service reads a second file, and flags that either file may contain. */
-async function resolveSettings(file: string): Promise<SettingsCheck> {
-  if (file !== serviceFiles[0]) {
-    return checkSettings({ argv: ["--config-file", file], env: listInstanceVariables(file), readFile });
-  }
-  const texts = await Promise.all(serviceFiles.map((path) => readServiceFile(path, readFile)));
-  const { argv, environment } = readServiceSettings(texts);
-  return checkSettings({ argv, env: {}, readFile }, environment);
 }
 
 function listHosts(urls: readonly EtcdUrl[]): string[] {

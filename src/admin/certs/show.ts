@@ -4,7 +4,7 @@ import { createFinding, examineCertificateExpiry, type Finding, sortBySeverity }
 import { serviceFiles } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { isMachineId, parseSans } from "../../platform/tls/index.ts";
-import { checkConf } from "../check-conf.ts";
+import { checkConf, tlsFileFlag } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
 import { Ca } from "./ca.ts";
@@ -115,9 +115,6 @@ function examine({ name, kind, end, isRevoked, renewsItself }: CertificateInfo, 
   return [{ ...finding, remedy: `etcdctl certs ${kind === "authority" ? "rotate-ca" : `renew ${name}`}` }];
 }
 
-/** Flags for certificates, keys and CRLs. */
-const tlsFlag = /^--(peer-|client-)*(cert|key|trusted-ca|crl)-file$/;
-
 /** Problems with the certificates of this machine's member. */
 async function examineHost(
   { name, isSecure }: HostSettings,
@@ -125,13 +122,13 @@ async function examineHost(
 ): Promise<Finding[]> {
   if (!isSecure) {
     const text = `${file} configures no certificate: connections are not encrypted`;
-    const remedy = "use etcdctl init for a new cluster, or see the manual's how-to/tls.md for a running one";
+    const remedy = "use etcdctl init --tls for a new cluster, or etcdctl cluster enable-tls for a running one";
     return [createFinding("note", name, { text, remedy })];
   }
   const args = file === serviceFiles[0] ? [] : ["--config-file", file];
   try {
     const { findings } = await checkConf(args, env);
-    return findings.filter(({ about }) => tlsFlag.test(about));
+    return findings.filter(({ about }) => tlsFileFlag.test(about));
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
     const remedy = "run this where the appliance's etcd is installed";

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback, urlHost } from "../../platform/address/index.ts";
-import { etcdErrors } from "../../platform/base/index.ts";
+import { etcdErrors, withTls } from "../../platform/base/index.ts";
 import { findHostUser, formatHostUserSan } from "../../platform/tls/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { CaFile } from "../certs/ca-file.ts";
@@ -17,11 +17,13 @@ import { checkPort } from "../init/validate.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { type ProxyJoinFile, readJoinFile, writeJoinFile } from "./join-file.ts";
 import { type ListedProxy, listProxies } from "./list-proxies.ts";
-import { issueForMachines, type Machine } from "./machine-certificates.ts";
+import { findLocalMember } from "./local-member.ts";
+import { checkMachines, issueForMachines, type Machine } from "./machine-certificates.ts";
 import { joinInstructions, pathOf } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { revokeStep } from "./remove.ts";
 import type { Task } from "./steps.ts";
+import { isMovingToTls } from "./tls-settings.ts";
 
 interface AddProxyOptions
   extends CertPaths,
@@ -41,7 +43,11 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   const members = await access.members(false);
   const taken = hosts.find(({ name }) => members.some((member) => member.name === name));
   if (taken !== undefined) throw invalidArgument(`${taken.name} is already a member: choose another name`);
-  const advertised = members.flatMap(({ clientUrls, isLearner }) => (isLearner ? [] : clientUrls));
+  const listed = members.flatMap(({ clientUrls, isLearner }) => (isLearner ? [] : clientUrls));
+  const own = await findLocalMember(options.settingsFile, members);
+  // Until the last step of a move to TLS, members serve it to clients without advertising it.
+  const hasSecurePeers = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
+  const advertised = own && isMovingToTls(own.settings.settings) && hasSecurePeers ? listed.map(withTls) : listed;
   const isSecure = advertised.some((url) => url.startsWith("https:"));
   const endpoints = advertised.filter((url) => url.startsWith(isSecure ? "https:" : "http:"));
   if (endpoints.every((url) => isLoopback(urlHost(url))) && !hosts.every(({ address }) => isLoopback(address))) {
@@ -62,8 +68,6 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   const known = (ca ? listMachines(ca, unknownUsage) : []).filter(
     (one) => names.has(one.name) && one.state !== "revoked",
   );
-  const other = known.find(({ kind }) => kind !== "proxy");
-  if (other !== undefined) throw invalidArgument(`${other.name} is already a ${other.kind}: choose another name`);
   const outdated = known.filter((one) => ![undefined, hostUser].includes(findHostUser(one.hosts)));
   for (const one of outdated)
     notes.push(`${one.name} loses the user ${findHostUser(one.hosts)}, and cannot connect until it has its new file`);
@@ -80,6 +84,7 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   const machines = added.map(
     ({ name, address }): Machine => ({ name, kind: "proxy", hosts: isExposed ? [address] : sans, keepsHosts: false }),
   );
+  if (isSecure) await checkMachines(options, machines);
   return {
     title: `Add ${added.map(({ name }) => name).join(", ")} as ${added.length === 1 ? "a proxy" : "proxies"}`,
     notes,

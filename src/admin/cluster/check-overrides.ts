@@ -1,17 +1,18 @@
 // etcdctl cluster check-settings: validates a new /etc/default/etcd before configuration management installs it.
 
-import { mkdtempDisposable, readFile, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFile } from "node:fs/promises";
 import { isExactText } from "../../platform/base/index.ts";
-import { checkSettings, decodeServiceFile, scanAssignments, splitWords } from "../../platform/config/index.ts";
-import { checkConf } from "../check-conf.ts";
+import {
+  checkSettings,
+  decodeServiceFile,
+  readServiceSettings,
+  scanAssignments,
+  serviceFiles,
+} from "../../platform/config/index.ts";
 import { AdminError, ioFailure } from "../error.ts";
-import { formatFindings } from "../init/check-staged.ts";
-import { existingConf } from "../init/conf-file.ts";
-import { editConf, parseConf } from "../init/edit-conf.ts";
 import { serviceFile } from "../init/plan.ts";
-import { listInstanceVariables } from "../service.ts";
+import { checkStartable } from "../settings/check-startable.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
 import type { LocalOptions } from "./options.ts";
 
 /** @returns warnings @throws {AdminError} if etcd could not start with these variables on top of its settings file */
@@ -22,7 +23,8 @@ export async function checkOverrides(
   const overrides = await readFile(path).catch(({ message }: Error) => {
     throw ioFailure(`cannot read ${path}: ${message}`);
   });
-  const { text, systemdText = text } = decodeServiceFile(path, overrides);
+  const file = decodeServiceFile(path, overrides);
+  const { text, systemdText = text } = file;
   const assignments = scanAssignments(systemdText).filter(({ name }) => /^[A-Z_]\w*$/i.test(name));
   const garbled = assignments.find(({ value }) => !isExactText(value));
   if (garbled) throw new AdminError(`${path}:${garbled.line}: the value is not UTF-8; save the file in that encoding`);
@@ -30,40 +32,22 @@ export async function checkOverrides(
     .filter((line) => !assignments.some((one) => one.line === line))
     .map((line) => `warning: ${path}:${line} has no effect; expected NAME=value in UTF-8 without a byte-order mark`);
 
-  const { bytes, kind } = await existingConf(settingsFile);
-  const ofUnit =
-    settingsFile === serviceFile ? { ETCD_DATA_DIR: "/var/lib/etcd/default" } : listInstanceVariables(settingsFile);
-  const changes = new Map(Object.entries(ofUnit).filter(([name]) => !parseConf(bytes).has(name)));
-  for (const { name, value } of assignments) changes.set(name, value);
-  await using directory = await mkdtempDisposable(join(tmpdir(), "etcdctl-"));
-  const combined = join(directory.path, "combined.conf");
-  const content = editConf(bytes, changes);
-  await writeFile(combined, content);
-  /** Replaces places in the temporary file with those that the operator can edit. */
-  const relocate = (message: string): string =>
-    message.replace(new RegExp(`${RegExp.escape(combined)}(?::(\\d+))?`, "g"), (_, at: string | undefined) => {
-      const name = scanAssignments(content.toString()).find(({ line }) => line === Number(at))?.name;
-      const override = assignments.findLast((one) => one.name === name);
-      return override === undefined ? settingsFile : `${path}:${override.line}`;
-    });
-
-  const argv = ["--config-file", combined, ...splitWords(parseConf(content).get("DAEMON_ARGS") ?? "")];
-  // Only the values can be checked before the machine has addresses and certificates. etcdctl init checks the rest.
-  if (kind !== "changed") {
-    const { errors, warnings } = await checkSettings({ argv, env: {}, readFile });
-    if (errors.length > 0) throw new AdminError(errors.map(({ message }) => relocate(message)).join("\n"));
-    const unknown = assignments.filter(({ name }) =>
-      warnings.some(({ fields }) => fields["environment-variable"] === name),
-    );
-    return [
-      ...notes,
-      ...unknown.map(({ name, line }) => `warning: ${path}:${line} has no effect; ${name} is not a setting`),
-    ];
+  // Errors in single values are found in the file alone, so that they name its lines.
+  const { argv, environment } = readServiceSettings([file]);
+  const alone = await checkSettings({ argv, env: {}, readFile }, environment);
+  if (alone.resolution === undefined) throw new AdminError(alone.errors.map(({ message }) => message).join("\n"));
+  for (const { message, fields } of environment.warnings) {
+    const line = assignments.find(({ name }) => name === fields["environment-variable"])?.line;
+    if (line !== undefined) notes.push(`warning: ${path}:${line}: ${message}: ${Object.values(fields).join(", ")}`);
   }
-  const checked = await checkConf(argv, env);
-  const lines = [...notes, ...formatFindings(checked).map(relocate)];
-  if (checked.startable) return lines;
-  throw new AdminError(["etcd could not start with these settings:", ...lines].join("\n"));
+
+  const old = await MachineConfig.read(settingsFile);
+  const isSecondFile = old.reads(serviceFiles[1]!) || (settingsFile === serviceFile && assignments.length > 0);
+  const config = isSecondFile
+    ? old.withFile(serviceFiles[1]!, overrides)
+    : await old.edit(new Map(assignments.map(({ name, value }) => [name, value])));
+  // The machine may have no addresses and certificates yet. etcdctl init then checks the rest.
+  return old.isSetUp ? [...notes, ...(await checkStartable(config, { env }))] : notes;
 }
 
 /** The numbers of the lines that are not empty, a comment, or the continuation of a value. */

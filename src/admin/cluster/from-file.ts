@@ -1,29 +1,33 @@
 // etcdctl init --from: sets up this machine with the join file that `etcdctl cluster` wrote for it, and starts its
 // member.
 
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { includesUrl } from "../../platform/address/index.ts";
 import type { ClusterMember } from "../../platform/base/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import type { ConfValues } from "../init/edit-conf.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import type { JoinPlan } from "../init/plan.ts";
-import { queryPeerMembers } from "../peer-queries.ts";
+import { queryPeer, queryPeerMembers } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
+import { type CheckOptions, checkStartable } from "../settings/check-startable.ts";
+import type { ConfValues } from "../settings/edit-conf.ts";
+import { editSettings } from "../settings/machine-config.ts";
 import { finishSetup } from "./finish-setup.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import {
   addressSettings,
-  changeSettings,
   clearData,
   hasData,
   isSetUpAs,
+  readDataIds,
   rejectOtherMember,
   startLocalMember,
-  writeSettings,
 } from "./local-member.ts";
-import { areCertificatesInstalled, installCertificates } from "./machine-certificates.ts";
+import { areCertificatesInstalled, installCertificates, trustsOtherCa } from "./machine-certificates.ts";
 import { isMoveRecorded, offlineMoveSteps } from "./move-offline.ts";
 import type { SetupOptions } from "./options.ts";
 import { planRewrite } from "./rewrite-settings.ts";
@@ -50,15 +54,26 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   const { name, address } = plan;
   const done = `this machine is already ${name} (${address})`;
   const isSetUp = await isSetUpAs(settingsFile, { name, peerUrl: formatPeerUrl(file) });
+  const ids = await readDataIds(plan.dataDir, settingsFile);
+  const cluster = ids && (await queryCluster(file, plan));
+  const isForeign =
+    cluster === undefined
+      ? written.length > 0 && (await trustsOtherCa(directory, files))
+      : cluster.id !== ids?.clusterId;
+  if (ids !== undefined && isForeign) {
+    const text = `the join file is for another cluster than the data in ${plan.dataDir}, of cluster ${ids.clusterId}`;
+    throw new AdminError(`${text}: check on which machine the file was written`);
+  }
+  const checks = { ...options, writesCertificates: written.length > 0 };
   if (file.moved !== undefined) {
     if (isSetUp && written.length === 0 && (await isMoveRecorded(file, tls)))
       return { title: done, notes: [], steps: [] };
-    const steps = [...written, ...offlineMoveSteps(options, file, [])];
+    const steps = [...written, ...(await offlineMoveSteps(options, file, []))];
     return { title: `Bring ${name} back at ${address}`, notes: [], steps };
   }
   if (file.movedCluster !== undefined) {
     const addresses = addressSettings(plan, file.movedCluster);
-    const steps = [...written, ...(isSetUp ? [] : [addressStep(options, addresses)])];
+    const steps = [...written, ...(isSetUp ? [] : [await addressStep(checks, addresses)])];
     const move = { title: `Move ${name} to ${address}`, notes: ["the member will be restarted"], steps };
     return finishSetup({ ...move, name, done, variables: [...addresses.keys()] }, options);
   }
@@ -66,11 +81,24 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   // A member that has joined keeps its certificates. They may have been reissued for a later move, and the certificates
   // in this join file may have been issued for an earlier machine.
   if (isSetUp && (await hasJoined(file, plan))) return finishSetup({ ...setup, notes: [], steps: [] }, options);
-  const join: Step = {
-    text: `wait until the cluster has added ${name}, and write ${settingsFile}`,
+  const clearsData = await hasData(plan.dataDir, settingsFile);
+  const listed = cluster?.members.find(({ peerUrls }) => includesUrl(peerUrls, formatPeerUrl(file)));
+  const isOwnData = listed !== undefined && listed.id.toString(16) === ids?.memberId;
+  if (clearsData && !isOwnData && !file.replacesData) {
+    const advice = "move it away, or choose another directory with --data-dir";
+    throw new AdminError(`${plan.dataDir} has data of another member: ${advice}`);
+  }
+  // The other members' names are known only once the cluster has added this one.
+  const initialCluster = [
+    `${name}=${formatPeerUrl(file)}`,
+    ...file.peerUrls.filter((url) => url !== formatPeerUrl(file)).map((url) => `not-${name}=${url}`),
+  ].join();
+  const { path } = await planRewrite({ ...plan, initialCluster, inherited: file.settings }, { ...checks, clearsData });
+  const joining: Step = {
+    text: `wait until the cluster has added ${name}, and write ${path}`,
     run: (reporter) => joinWhenAdded(file, plan, { ...options, reporter }),
   };
-  return finishSetup({ ...setup, notes: [], steps: [...written, join] }, options);
+  return finishSetup({ ...setup, notes: [], steps: [...written, joining] }, options);
 }
 
 /** The cluster lists a member by its name once it has started with its present data. */
@@ -82,20 +110,32 @@ async function hasJoined(file: JoinFile, plan: JoinPlan): Promise<boolean> {
   return members.some(({ name, peerUrls }) => name === plan.name && includesUrl(peerUrls, peerUrl));
 }
 
-function addressStep(options: SetupOptions, addresses: ConfValues): Step {
-  const file = options.settingsFile;
-  let before: Buffer | undefined;
+/** Queries the cluster of the file with its certificates, without installing them. Undefined if no member responds. */
+async function queryCluster(
+  { certificates, peerUrls }: JoinFile,
+  plan: JoinPlan,
+): Promise<{ readonly id: string | undefined; readonly members: readonly ClusterMember[] } | undefined> {
+  await using directory = await mkdtempDisposable(join(tmpdir(), "etcdctl-"));
+  const embedded = Object.entries(certificates);
+  for (const [name, base64] of embedded) await writeFile(join(directory.path, name), base64, "base64");
+  const tls = tlsOfMember(embedded.length === 0 ? plan : { ...plan, certificates: directory.path });
+  const query = async (url: string) => ({
+    members: await queryPeerMembers(tls, url),
+    id: (await queryPeer(tls, url, "/members")).clusterId,
+  });
+  return await Promise.any(peerUrls.map(query)).catch(() => undefined);
+}
+
+async function addressStep(options: SetupOptions & CheckOptions, addresses: ConfValues): Promise<Step> {
+  const config = await editSettings(options.settingsFile, addresses);
+  await checkStartable(config, options);
   return {
-    text: `write the addresses to ${file}`,
-    async run() {
-      before = await changeSettings(file, addresses);
-      return undefined;
-    },
+    text: `write the addresses to ${config.path}`,
+    run: () => config.write().then(() => undefined),
     async undo() {
-      if (before === undefined) return undefined;
-      await writeSettings(file, before);
-      await startLocalMember(options);
-      return `restored ${file}`;
+      const restored = await config.revert();
+      if (restored !== undefined) await startLocalMember(options);
+      return restored;
     },
   };
 }
@@ -120,14 +160,8 @@ async function joinWhenAdded(
     },
   });
   const own = members.find(({ peerUrls }) => includesUrl(peerUrls, peerUrl))!;
-  let moved = "";
-  if (own.name === "" && (await hasData(plan.dataDir, options.settingsFile))) {
-    if (!file.replacesData) {
-      const advice = "move it away, or choose another directory with --data-dir";
-      throw new AdminError(`${plan.dataDir} has data of another member: ${advice}`);
-    }
-    moved = await clearData(options, plan.dataDir);
-  }
+  const isAbandoned = file.replacesData && own.name === "" && (await hasData(plan.dataDir, options.settingsFile));
+  const moved = isAbandoned ? await clearData(options, plan.dataDir) : "";
   const { initialCluster } = buildInitialCluster(plan, { members, peerUrl });
   const { notes, write } = await planRewrite({ ...plan, initialCluster, inherited: file.settings }, options);
   for (const note of notes) options.reporter.info(note);

@@ -8,21 +8,16 @@ import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
+import { editSettings } from "../settings/machine-config.ts";
 import { addLearnerStep, addMemberStep, recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
-import {
-  addressSettings,
-  changeSettings,
-  findLocalMember,
-  type Own,
-  parsePort,
-  writeSettings,
-} from "./local-member.ts";
+import { addressSettings, findLocalMember, type Own, parsePort } from "./local-member.ts";
 import { filesStep, pathOf, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
+import { rejectDuringTlsMove } from "./tls-settings.ts";
 
 const initialCheckMs = 15_000;
 const loopbackHosts: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);
@@ -65,6 +60,7 @@ async function planAdditions(access: ClusterAccess, options: GrowOptions): Promi
   const listed = await access.waitUntilHealthy(initialCheckMs, isAwaited);
   const members = listed.filter((member) => !isAwaited(member));
   const own = await findLocalMember(options.settingsFile, members);
+  rejectDuringTlsMove(own);
   const grown = await plannedCluster(options, { members, own });
   const { files } = grown;
   const findListed = (file: JoinFile) => listed.find(({ peerUrls }) => includesUrl(peerUrls, formatPeerUrl(file)));
@@ -78,8 +74,8 @@ async function planAdditions(access: ClusterAccess, options: GrowOptions): Promi
     title: `Grow the cluster of ${names(members)} by ${names(hosts)}`,
     notes: growNotes(grown),
     steps: [
-      ...(own === undefined ? [] : [ownSettingsStep(options, access, { grown, own })]),
-      ...(unused.length === 0 ? [] : [filesStep(options, unused, own !== undefined)]),
+      ...(own === undefined ? [] : [await ownSettingsStep(options, access, { grown, own })]),
+      ...(unused.length === 0 ? [] : [await filesStep(options, unused, own !== undefined)]),
       ...(own !== undefined && grown.ownAddress !== undefined
         ? [await reachableStep(options, access, { grown, own })]
         : []),
@@ -151,10 +147,11 @@ function areAllLocal(hosts: readonly Host[]): boolean {
 }
 
 /** Rejects a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
-function checkNameIsFree({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
+function checkNameIsFree({ name, address }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || includesUrl(taken.peerUrls, peerUrl)) return;
   const text = `${name} is already a member, at ${taken.peerUrls.join(", ")}`;
+  if (taken.peerUrls.map(urlHost).includes(address)) throw new AdminError(`${text}: give its port with --peer-port`);
   throw new AdminError(`${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
 }
 
@@ -196,22 +193,20 @@ function growNotes({ initialCluster, members, own, ownAddress }: Grown): string[
  * Writes the new member list to the local member's settings, so that it does not bootstrap a new cluster after
  * losing its data.
  */
-function ownSettingsStep(
+async function ownSettingsStep(
   { settingsFile: file }: GrowOptions,
   access: ClusterAccess,
   { grown, own: { member } }: OwnGrown,
-): Step {
-  let before: Buffer | undefined;
+): Promise<Step> {
+  const config = await editSettings(file, ownSettings(grown, member, file));
   return {
-    text: `write the new member list to ${file}, the settings of ${member.name}`,
+    text: `write the new member list to ${config.path}, the settings of ${member.name}`,
     async run() {
-      before = await changeSettings(file, ownSettings(grown, member, file));
+      await config.write();
       return undefined;
     },
     async undo() {
-      if (before === undefined || (await hasGrown(access, grown))) return;
-      await writeSettings(file, before);
-      return `restored ${file}`;
+      return (await hasGrown(access, grown)) ? undefined : config.revert();
     },
   };
 }

@@ -57,10 +57,27 @@ export interface ProxyJoinFile {
   readonly certificates: EmbeddedFiles;
 }
 
+/** The join file of `cluster enable-tls`. The member or proxy keeps its other settings. */
+export interface TlsJoinFile {
+  readonly format: 3;
+  readonly name: string;
+  readonly address: string;
+  /** A member adds TLS to its listeners or requires it, and a proxy uses it to connect. */
+  readonly change: "add" | "require" | "proxy";
+  /** In hex. */
+  readonly clusterId: string;
+  /** The members' client URLs with TLS. */
+  readonly endpoints: readonly string[];
+  /** Includes a member's identities. */
+  readonly certificates: EmbeddedFiles;
+}
+
+type AnyJoinFile = JoinFile | ProxyJoinFile | TlsJoinFile;
+
 /** The file may contain a private key. */
 const fileMode = 0o600;
 
-export async function writeJoinFile(path: string, file: JoinFile | ProxyJoinFile): Promise<void> {
+export async function writeJoinFile(path: string, file: AnyJoinFile): Promise<void> {
   try {
     await makeDurableDirectory(dirname(path), { mode: 0o700 });
     await replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`, { mode: fileMode });
@@ -71,24 +88,37 @@ export async function writeJoinFile(path: string, file: JoinFile | ProxyJoinFile
 }
 
 /** @throws {AdminError} */
-export async function readJoinFile(path: string): Promise<JoinFile | ProxyJoinFile> {
+export async function readJoinFile(path: string): Promise<AnyJoinFile> {
   const bytes = await readFile(path).catch((error: Error) => {
     throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
   const wrong = (reason: string) => invalidArgument(`${path} is not a join file written by etcdctl cluster: ${reason}`);
   const { text, isDamaged } = decodeFileText(bytes);
   if (isDamaged) throw wrong("it is not UTF-8");
-  let file: JoinFile | ProxyJoinFile;
+  let file: AnyJoinFile;
   try {
-    file = JSON.parse(text) as JoinFile | ProxyJoinFile;
+    file = JSON.parse(text) as AnyJoinFile;
   } catch (error) {
     throw wrong((error as Error).message);
   }
-  if (file?.format !== 1 && file?.format !== 2) throw wrong("its format is unknown");
-  const reason = file.format === 1 ? validateMemberFile(file) : validateProxyFile(file);
+  if (![1, 2, 3].includes(file?.format)) throw wrong("its format is unknown");
+  const reason = validateFile(file);
   if (reason !== undefined) throw wrong(reason);
   parseHosts(`${file.name}=${file.address ?? "localhost"}`, path);
   return file;
+}
+
+function validateFile(file: AnyJoinFile): string | undefined {
+  if (file.format !== 3) return file.format === 1 ? validateMemberFile(file) : validateProxyFile(file);
+  const { certificates, change, endpoints, name } = file;
+  const isComplete =
+    ["add", "require", "proxy"].includes(change) && Array.isArray(endpoints) && certificates instanceof Object;
+  if (!isComplete) return "settings are missing";
+  return validateEmbedded(certificates, change === "proxy" ? [`${name}-proxy.pem`] : listMemberFiles(name));
+}
+
+function listMemberFiles(name: string): string[] {
+  return [".crt", ".key", "-admin.pem", "-backup.pem"].map((suffix) => name + suffix);
 }
 
 function validateMemberFile(file: JoinFile): string | undefined {
@@ -100,8 +130,7 @@ function validateMemberFile(file: JoinFile): string | undefined {
   if (!Object.entries(file.settings ?? {}).every(isSetting)) return "its settings are not variables with strings";
   const moved = Object.values(file.moved ?? {});
   if (!moved.every(({ from, to }) => Array.isArray(from) && Array.isArray(to))) return "moved has no URLs";
-  const known = [".crt", ".key", "-admin.pem", "-backup.pem"].map((suffix) => name + suffix);
-  return validateEmbedded({ ...certificates, ...identities }, known);
+  return validateEmbedded({ ...certificates, ...identities }, listMemberFiles(name));
 }
 
 function validateProxyFile({ certificates, dataDir, endpoints, name, port }: ProxyJoinFile): string | undefined {

@@ -1,17 +1,16 @@
 // The member of this machine while a cluster command sets it up: its settings, its data directory and its service.
 
-import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { includesUrl, parseDialAddress } from "../../platform/address/index.ts";
 import { type MemberLocation, pathExists } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { existingConf, StagedConf } from "../init/conf-file.ts";
-import { type ConfValues, editConf } from "../init/edit-conf.ts";
 import { type JoinPlan, joinSettings } from "../init/plan.ts";
 import { type Environment, runChild } from "../run-child.ts";
 import { explainStart, findUnitName } from "../service.ts";
+import type { ConfValues } from "../settings/edit-conf.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 
@@ -23,9 +22,10 @@ export async function rejectOtherMember(
   name: string,
   role: Role = "member",
 ): Promise<void> {
-  if (force || (await existingConf(file)).kind !== "changed") return;
-  const whose = await describeOtherOwner(file, { name, role });
-  if (whose !== undefined) throw new AdminError(`${file} has ${whose}: --force replaces it and keeps a copy`);
+  const config = await MachineConfig.read(file);
+  if (force || !config.isSetUp) return;
+  const whose = await describeOtherOwner(config, { name, role });
+  if (whose !== undefined) throw new AdminError(`${config.path} has ${whose}: --force replaces it and keeps a copy`);
 }
 
 /**
@@ -33,10 +33,10 @@ export async function rejectOtherMember(
  * member or, when a proxy is being set up, of any proxy.
  */
 export async function describeOtherOwner(
-  file: string,
+  config: MachineConfig,
   { name, role }: { readonly name: string; readonly role: Role },
 ): Promise<string | undefined> {
-  const settings = await readMemberSettings(file).catch((error: Error) => error);
+  const settings = await readMemberSettings(config).catch((error: Error) => error);
   if (settings instanceof Error) return `invalid settings (${settings.message})`;
   const found = settings.proxy === "off" ? "member" : "proxy";
   if (found === role && (settings.name === name || role === "proxy")) return undefined;
@@ -59,6 +59,16 @@ export async function hasData(dataDir: string, settingsFile?: string): Promise<b
   return hasMemberData(await locateData(dataDir, settingsFile)).catch(() => true);
 }
 
+/** The IDs in the WAL of a running or stopped member, upstream's included. Undefined if they cannot be read. */
+export async function readDataIds(
+  dataDir: string,
+  settingsFile: string,
+): Promise<{ readonly clusterId: string; readonly memberId: string } | undefined> {
+  const { readMemberIds } = await import("../../store/datadir/index.ts");
+  const ids = await readMemberIds(await locateData(dataDir, settingsFile)).catch(() => undefined);
+  return ids && { clusterId: ids.clusterId.toString(16), memberId: ids.nodeId.toString(16) };
+}
+
 async function locateData(dataDir: string, settingsFile: string | undefined): Promise<MemberLocation> {
   const settings =
     settingsFile === undefined ? undefined : await readMemberSettings(settingsFile).catch(() => undefined);
@@ -72,7 +82,7 @@ async function locateData(dataDir: string, settingsFile: string | undefined): Pr
  */
 export async function clearData({ env, now, settingsFile }: LocalOptions, dataDir: string): Promise<string> {
   const unit = findUnitName(settingsFile);
-  if (unit !== undefined) await systemctl(env, "stop", unit);
+  if (unit !== undefined) await systemctl({ env }, "stop", unit);
   const { clearMember, DataInUseError } = await import("../../store/datadir/index.ts");
   const kept = await clearMember(await locateData(dataDir, settingsFile), now()).catch((error: Error) => {
     const isInUse = error instanceof DataInUseError;
@@ -88,41 +98,31 @@ export function addressSettings(plan: JoinPlan, initialCluster: string): ConfVal
   return new Map([...joinSettings(plan, initialCluster)].filter(([name]) => isAddress.test(name)));
 }
 
-/** Changes these settings in the file, and leaves its other lines as they are. @returns the former content */
-export async function changeSettings(file: string, settings: ConfValues): Promise<Buffer> {
-  const before = await readFile(file);
-  const after = editConf(before, settings);
-  if (!after.equals(before)) await writeSettings(file, after);
-  return before;
-}
-
-export async function writeSettings(file: string, text: Buffer): Promise<void> {
-  await (await StagedConf.write(file, text)).putInPlace(false, new Date());
-  recordChange(`${file} is changed`);
-}
-
 /**
  * Enables and restarts the service. If no unit reads the settings file, it only returns the command to start etcd.
  * @param how - "without waiting" returns before the member is ready, which may require other members to start
  * @throws {AdminError}
  */
 export async function startLocalMember(
-  { env, settingsFile: file }: LocalOptions,
+  { env, settingsFile: file, waitMs }: LocalOptions,
   how?: "without waiting",
 ): Promise<string> {
   const unit = findUnitName(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
-  await systemctl(env, "enable", unit);
-  await explainStart(unit, systemctl(env, "restart", ...(how === undefined ? [] : ["--no-block"]), unit));
+  await systemctl({ env }, "enable", unit);
+  await explainStart(unit, systemctl({ env, waitMs }, "restart", ...(how === undefined ? [] : ["--no-block"]), unit));
   return how === undefined ? `${unit} is running` : `${unit} is starting`;
 }
 
 export async function enableUnit({ env }: LocalOptions, unit: string): Promise<undefined> {
-  await systemctl(env, "enable", unit);
+  await systemctl({ env }, "enable", unit);
 }
 
-async function systemctl(env: Environment, ...args: string[]): Promise<void> {
-  const end = await runChild(["systemctl", ...args], env, { isDiagnostic: true });
+async function systemctl(
+  { env, waitMs }: { readonly env: Environment; readonly waitMs?: number },
+  ...args: string[]
+): Promise<void> {
+  const end = await runChild(["systemctl", ...args], env, { isDiagnostic: true, timeoutMs: waitMs });
   if (end.kind === "succeeded") return recordChange(`systemctl ${args.join(" ")}`);
   throw new AdminError(`systemctl ${args.join(" ")}: ${end.text}`);
 }

@@ -10,7 +10,7 @@ import { findAdminAccess } from "../certs/admin-access.ts";
 import { Ca } from "../certs/ca.ts";
 import { caLockName } from "../certs/ca-file.ts";
 import { locateCa } from "../certs/paths.ts";
-import { changeSettings } from "./local-member.ts";
+import { editSettings } from "../settings/machine-config.ts";
 import { installCertificates, issueForMachines } from "./machine-certificates.ts";
 
 /** A machine with the CA, whose member has never started. Nothing listens at port 1. */
@@ -54,7 +54,9 @@ test("a member that moves keeps its old address in its certificate, and a new ma
   assert.deepEqual(await issue("10.1.0.2", true), ["10.1.0.2", "10.0.0.2"]);
   assert.deepEqual(await issue("10.2.0.2", false), ["10.2.0.2"]);
 
-  await changeSettings(options.settingsFile, new Map([["ETCD_ADVERTISE_CLIENT_URLS", "https://127.0.0.8:2"]]));
+  await (
+    await editSettings(options.settingsFile, new Map([["ETCD_ADVERTISE_CLIENT_URLS", "https://127.0.0.8:2"]]))
+  ).write();
   assert.match(await readFile(options.settingsFile, "latin1"), /^# gr\xfcn\n/);
   await issueForMachines(options, [], true);
   assert.deepEqual(addressesOf(await readFile(join(directory, "pki/m1.crt"))), ["127.0.0.8", "127.0.0.9"]);

@@ -6,9 +6,9 @@ import { findMachineId } from "../../platform/tls/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { CaFile } from "../certs/ca-file.ts";
 import { Distributor, type Recipient } from "../certs/distributor.ts";
-import { ensureCertificate } from "../certs/ensure-certificate.ts";
+import { checkRecipients, ensureCertificate } from "../certs/ensure-certificate.ts";
 import { FileWriter } from "../certs/file-writer.ts";
-import { listPaths, parseCertificates } from "../certs/holder-files.ts";
+import { areAmong, listPaths, loadCertificates, parseCertificates } from "../certs/holder-files.ts";
 import { normalizeHost } from "../certs/host-names.ts";
 import { readHostSettings, withLoopbackHosts } from "../certs/host-settings.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
@@ -67,6 +67,15 @@ export async function issueForMachines(
   }
 }
 
+/** Changes nothing. @throws {AdminError} if `issueForMachines` would refuse any of the machines */
+export async function checkMachines(
+  options: CertPaths & Pick<TaskOptions, "now">,
+  machines: readonly Machine[],
+): Promise<void> {
+  if (!(await hasCaIn((await locateCa(options)).directory))) return;
+  await checkRecipients(machines, { ...options, now: options.now(), host: undefined });
+}
+
 function listHosts({ name, kind, hosts, keepsHosts }: Machine, ca: Ca): readonly string[] {
   const former = keepsHosts ? (ca.holders.find((holder) => holder.name === name)?.hosts ?? []) : [];
   const all = [...hosts.map(normalizeHost), ...former];
@@ -97,7 +106,17 @@ export async function areCertificatesInstalled(directory: string, files: Embedde
   return all.at(-1)!.id !== undefined && all.every(isOwn);
 }
 
-/** Writes the files of a join file for the service, which may replace them. @throws {AdminError} */
+/** Whether the directory trusts a CA, but none of those in a join file. */
+export async function trustsOtherCa(directory: string, files: EmbeddedFiles): Promise<boolean> {
+  const present = await loadCertificates(join(directory, "ca.crt"));
+  const given = parseCertificates(Buffer.from(files["ca.crt"] ?? "", "base64"));
+  return present.length > 0 && given.length > 0 && !given.some((one) => areAmong(present, [one]));
+}
+
+/**
+ * Writes the files of a join file for the service, which may replace them. Files of another CA are kept as copies.
+ * @throws {AdminError}
+ */
 export async function installCertificates(directory: string, files: EmbeddedFiles): Promise<undefined> {
   const writer = await FileWriter.forService();
   await writer.makeDirectory(directory, { isHandedOver: true });
@@ -106,6 +125,10 @@ export async function installCertificates(directory: string, files: EmbeddedFile
   const caFile = new CaFile({ directory, isShared: true, writer });
   if (await hasCaIn(directory)) await caFile.lock();
   try {
+    for (const name of (await trustsOtherCa(directory, files)) ? Object.keys(files) : []) {
+      const old = await readTrusted(join(directory, name)).catch(() => undefined);
+      if (old !== undefined) await writer.write(join(directory, `${name}.replaced-${Date.now()}`), old, 0o600);
+    }
     for (const [name, base64] of Object.entries(files)) {
       const mode = /\.(key|pem)$/.test(name) ? 0o600 : 0o644;
       await writer.write(join(directory, name), Buffer.from(base64, "base64"), mode);

@@ -5,14 +5,15 @@ import { resolveMemberSettings } from "../certs/host-settings.ts";
 import { listPortableSettings } from "../init/operator-settings.ts";
 import type { NewMember } from "./add-member.ts";
 import { formatPeerUrl, type JoinFile, writeJoinFile } from "./join-file.ts";
-import { issueForMachines, type Machine } from "./machine-certificates.ts";
+import { checkMachines, issueForMachines, type Machine } from "./machine-certificates.ts";
 import type { JoinFileOptions } from "./options.ts";
 import type { Step } from "./steps.ts";
 
 /** @param hasOwn - Whether the settings of this machine are those of a member of the cluster. */
-export function filesStep(options: JoinFileOptions, files: readonly JoinFile[], hasOwn: boolean): Step {
+export async function filesStep(options: JoinFileOptions, files: readonly JoinFile[], hasOwn: boolean): Promise<Step> {
   const paths = files.map((file) => pathOf(options, file));
   const isSecure = files.some((file) => file.isSecure);
+  if (isSecure) await checkMachines(options, files.map(toMachine));
   return {
     text: `write ${paths.join(", ")}${isSecure ? ", with the certificates" : ""}`,
     async run(reporter) {

@@ -15,8 +15,9 @@ import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { getPeerTls, localPeerUrls, type PeerTls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
+import { editSettings } from "../settings/machine-config.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
-import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
+import { addressSettings, startLocalMember } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
 import { filesStep, joinInstructions } from "./machine-files.ts";
 import { buildMoves, findCycleBreakers } from "./move-order.ts";
@@ -54,8 +55,8 @@ export async function planOfflineMove(options: OfflineMoveOptions): Promise<Task
     title: `Bring ${settings.name} back at ${own.address}`,
     notes: stayingNotes(members, hosts),
     steps: [
-      ...(others.length === 0 ? [] : [filesStep(options, others, false)]),
-      ...offlineMoveSteps(options, own, remoteInstructions(options, others)),
+      ...(others.length === 0 ? [] : [await filesStep(options, others, false)]),
+      ...(await offlineMoveSteps(options, own, remoteInstructions(options, others))),
     ],
   };
 }
@@ -131,17 +132,22 @@ function stayingNotes(members: readonly ClusterMember[], hosts: readonly Host[])
 }
 
 /** The steps to run on the machine that the file is for. */
-export function offlineMoveSteps(options: LocalOptions, file: JoinFile, advice: readonly string[]): Step[] {
+export async function offlineMoveSteps(
+  options: LocalOptions,
+  file: JoinFile,
+  advice: readonly string[],
+): Promise<Step[]> {
   const { settingsFile, waitMs } = options;
   const plan = toJoinPlan(file, settingsFile);
+  const config = await editSettings(settingsFile, addressSettings(plan, file.movedCluster!));
   return [
     {
-      text: `write the addresses to ${settingsFile}`,
+      text: `write the addresses to ${config.path}`,
       async run() {
         const { dataDir } = await readMemberSettings(settingsFile);
         // This file is written first. With only its settings changed, the member would dial the old peer addresses.
         await writeMoved(dataDir, file.moved!);
-        await changeSettings(settingsFile, addressSettings(plan, file.movedCluster!));
+        await config.write();
         if (file.isSecure) await issueForMachines(options, [], true);
         return undefined;
       },

@@ -3,16 +3,19 @@
 import { includesUrl, isSameUrlList } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
+import { checkStartable } from "../settings/check-startable.ts";
+import { editSettings } from "../settings/machine-config.ts";
 import { recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { toJoinPlan } from "./join-file.ts";
-import { addressSettings, changeSettings, findLocalMember, type Own, writeSettings } from "./local-member.ts";
+import { addressSettings, findLocalMember, type Own } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
 import { filesStep, joinInstructions } from "./machine-files.ts";
 import { buildMoves, type Move, orderMoves } from "./move-order.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { createRestarter, type Restarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
+import { rejectDuringTlsMove } from "./tls-settings.ts";
 
 const initialCheckMs = 15_000;
 
@@ -37,6 +40,7 @@ export async function planMove(access: ClusterAccess, options: MoveOptions): Pro
     ({ clientUrl, member, to }) => !includesUrl(member.clientUrls, clientUrl) || !isSameUrlList(member.peerUrls, to),
   );
   if (pending.length === 0) return { title: "the members have these addresses", notes: [], steps: [] };
+  rejectDuringTlsMove(own);
   const { circular, ordered: moves } = orderMoves(pending);
   if (circular.length > 0) {
     const names = circular.map(({ member }) => member.name).join(", ");
@@ -50,25 +54,27 @@ export async function planMove(access: ClusterAccess, options: MoveOptions): Pro
     title: `Move ${files.length} of ${members.length} members to new addresses, one at a time`,
     notes: ["each machine must already have its new address"],
     steps: [
-      ...(others.length === 0 ? [] : [filesStep(options, others, false)]),
-      ...moves.map((move) => moveStep(context, move)),
+      ...(others.length === 0 ? [] : [await filesStep(options, others, false)]),
+      ...(await Promise.all(moves.map((move) => moveStep(context, move)))),
     ],
   };
 }
 
-function moveStep(context: Context, { clientUrl, file, member, to }: Move<MemberReport>): Step {
+async function moveStep(context: Context, { clientUrl, file, member, to }: Move<MemberReport>): Promise<Step> {
   const { access, options, own, restarter } = context;
   const { settingsFile, waitMs: timeoutMs } = options;
-  const isOwn = own?.member.id === member.id;
-  let before: Buffer | undefined;
+  const isThere = includesUrl(member.clientUrls, clientUrl);
+  const isLocal = own?.member.id === member.id && !isThere;
+  const addresses = addressSettings(toJoinPlan(file, settingsFile), file.movedCluster!);
+  const config = isLocal ? await editSettings(settingsFile, addresses) : undefined;
+  if (config !== undefined) await checkStartable(config, { env: options.env, writesCertificates: true });
+  let isRecorded = false;
   return {
-    text: `move ${member.shown} to ${file.address}${isOwn ? `: write ${settingsFile} and restart` : ""}`,
+    text: `move ${member.shown} to ${file.address}${config ? `: write ${config.path} and restart` : ""}`,
     async run(reporter) {
       await access.waitUntilHealthy(timeoutMs);
-      const isThere = includesUrl(member.clientUrls, clientUrl);
-      if (isOwn && !isThere) {
-        const settings = addressSettings(toJoinPlan(file, settingsFile), file.movedCluster!);
-        before = await changeSettings(settingsFile, settings);
+      if (config !== undefined) {
+        await config.write();
         if (file.isSecure) await issueForMachines(options, [], true);
         await restarter.restart(member, reporter);
       } else if (!isThere) {
@@ -76,15 +82,14 @@ function moveStep(context: Context, { clientUrl, file, member, to }: Move<Member
       }
       await access.waitForEndpoint(clientUrl, member, timeoutMs);
       await recordPeerUrls(access, member, to);
-      before = undefined;
+      isRecorded = true;
       await access.waitUntilHealthy(timeoutMs);
       return `its client URL is ${clientUrl}`;
     },
     async undo(reporter) {
-      if (before === undefined) return undefined;
-      await writeSettings(settingsFile, before);
-      await restarter.restart(member, reporter);
-      return `restored ${settingsFile}`;
+      const restored = isRecorded ? undefined : await config?.revert();
+      if (restored !== undefined) await restarter.restart(member, reporter);
+      return restored;
     },
   };
 }

@@ -28,6 +28,4 @@ export interface SetupOptions extends LocalOptions {
   readonly givenSettings: PortableSettings;
   /** Skips `etcd --check-config`. */
   readonly skipCheck: boolean;
-  /** Whether certificates were already written, which the message about a failed `etcd --check-config` mentions. */
-  readonly hasCertificates: boolean;
 }

@@ -31,11 +31,11 @@ export async function planProxyFromFile(file: ProxyJoinFile, options: SetupOptio
   };
   const hasCertificates = directory !== undefined;
   const lacksCertificates = hasCertificates && !(await areCertificatesInstalled(directory, file.certificates));
-  const rewrite = await planRewrite(plan, { ...options, hasCertificates });
+  const rewrite = await planRewrite(plan, { ...options, writesCertificates: lacksCertificates });
   const what = `the proxy ${name}, at ${settings.get("ETCD_LISTEN_CLIENT_URLS")}`;
   const steps = [
     ...(lacksCertificates ? [certificates] : []),
-    ...(rewrite.isNeeded ? [{ text: `write ${settingsFile}`, run: rewrite.write }] : []),
+    ...(rewrite.isNeeded ? [{ text: `write ${rewrite.path}`, run: rewrite.write }] : []),
   ];
   const variables = [...settings.keys(), ...Object.keys(options.givenSettings)];
   const titles = { title: `Set up this host as ${what}`, done: `this host is already ${what}` };

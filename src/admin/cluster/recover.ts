@@ -16,10 +16,10 @@ import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { getPeerTls, localPeerUrls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
+import { editSettings } from "../settings/machine-config.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
-import { changeSettings } from "./local-member.ts";
 import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { rejoinUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
@@ -30,6 +30,8 @@ import { awaitVoteRequests, isAhead, type LogEnd, type Survey, type Survivor, su
 
 /** How long the recovery marker stays valid after the command's wait for the restart has timed out. */
 const markerMarginMs = 5 * 60_000;
+
+const notForcing = new Map([["ETCD_FORCE_NEW_CLUSTER", "false"]]);
 
 /** What an interrupted recovery still has to do. */
 interface RecoveryState {
@@ -102,9 +104,9 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
       : [`these members are permanently removed; never restart them with their old data: ${lost.join(", ")}`],
     steps: [
       ...(isBegun ? [] : [await forceNewClusterStep(context)]),
-      writeClusterStep(context),
+      await writeClusterStep(context),
       ...(machineId === undefined || removed.length === 0 ? [] : [revokeStep(options, { names: removed, machineId })]),
-      ...(others.length === 0 ? [] : [filesStep(options, others, true)]),
+      ...(others.length === 0 ? [] : [await filesStep(options, others, true)]),
       ...others.map((one) => addMemberStep(access, toNewMember(options, one), waitMs)),
       ...rejoinUpstreamSteps(access, { members: upstream, present: appliances, timeoutMs: waitMs }),
     ],
@@ -229,7 +231,7 @@ function createMarker({ options, own, peerUrl }: Context): Promise<RecoveryMarke
  * with that setting removes all other members.
  */
 async function stopForcing({ settings, settingsFile }: RecoverOptions): Promise<void> {
-  if (settings.forceNewCluster) await changeSettings(settingsFile, new Map([["ETCD_FORCE_NEW_CLUSTER", "false"]]));
+  if (settings.forceNewCluster) await (await editSettings(settingsFile, notForcing)).write();
 }
 
 function disarmLost({ access, options }: Pick<Context, "access" | "options">): Promise<boolean> {
@@ -246,21 +248,22 @@ async function isAlone(settings: Settings): Promise<boolean> {
   return false;
 }
 
-function writeClusterStep({ access, appliances, options }: Context): Step {
+async function writeClusterStep({ access, appliances, options }: Context): Promise<Step> {
   const file = options.settingsFile;
   const settings = new Map([
     ["ETCD_INITIAL_CLUSTER", appliances.join(",")],
     ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
   ]);
+  const { path } = await editSettings(file, new Map([...settings, ...notForcing]));
   return {
-    text: `write the recovered cluster to ${file}`,
+    text: `write the recovered cluster to ${path}`,
     async run() {
       await stopForcing(options);
       // An interrupted run may have added a survivor that has not started yet.
       const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
       await disarmLost({ access, options });
       await access.waitUntilHealthy(options.waitMs, isAwaited);
-      await changeSettings(file, settings);
+      await (await editSettings(file, settings)).write();
       return undefined;
     },
   };

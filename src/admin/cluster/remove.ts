@@ -23,6 +23,7 @@ interface RemoveOptions extends CertPaths, Pick<TaskOptions, "now"> {
   readonly isInverted: boolean;
   /** Keeps members and proxies that are running. */
   readonly isDeadOnly: boolean;
+  readonly keepsProxies: boolean;
 }
 
 /** @throws {AdminError} */
@@ -35,8 +36,12 @@ export async function planRemoval(access: ClusterAccess, options: RemoveOptions)
   if (ca !== undefined && own === undefined && place.isShared) {
     throw new AdminError("this machine has a CA, but no member of this cluster: run this on the machine of a member");
   }
-  const proxies = (await listProxies(members, options)).proxies.filter(({ isConnected }) => isConnected);
-  const spared = isDeadOnly ? [...(await access.selectAlive(members)), ...proxies] : [];
+  const listed = (await listProxies(members, options)).proxies;
+  const proxies = listed.filter(({ isConnected }) => isConnected);
+  const alive = await access.selectAlive(members).catch((error) => (isDeadOnly ? Promise.reject(error) : members));
+  const spared = [...(isDeadOnly ? [...alive, ...proxies] : []), ...(options.keepsProxies ? listed : [])];
+  // Members forget their proxies at a restart, so one without any contact may be running.
+  const running = [...alive, ...listed.filter(({ isConnected, lastContact }) => isConnected || lastContact === null)];
   const isChosen = ({ name }: { readonly name: string }): boolean =>
     names.includes(name) !== isInverted && !spared.some((one) => one.name === name);
   // Dead members are removed first, which shrinks the quorum without losing a live vote.
@@ -63,7 +68,7 @@ export async function planRemoval(access: ClusterAccess, options: RemoveOptions)
       ...leaving.map((member) => removeStep(access, member)),
       ...(machines.length === 0 ? [] : [revokeStep(options, machines)]),
     ],
-    details: { removed },
+    details: { removed, running: removed.filter((name) => running.some((one) => one.name === name)) },
   };
 }
 

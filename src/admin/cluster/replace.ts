@@ -5,16 +5,16 @@ import { includesUrl } from "../../platform/address/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { existingConf } from "../init/conf-file.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
 import { readMachineId } from "../init/secure-cluster.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
 import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeMember, removeUnstarted } from "./add-member.ts";
 import { type ClusterAccess, findLeader, type MemberReport } from "./cluster-access.ts";
 import { clearData, hasData, isSetUpAs, rejectOtherMember, startLocalMember } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
 import { revokeStep } from "./revoke-machines.ts";
-import { planRewrite } from "./rewrite-settings.ts";
+import { planRewrite, type Rewrite } from "./rewrite-settings.ts";
 import type { Step, Task } from "./steps.ts";
 
 interface ReplaceOptions extends SetupOptions {
@@ -59,18 +59,22 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
   }
   const others = members.filter((member) => member !== dead && member !== successor);
   await checkMemberIsDead(access, others, dead);
+  if (plan.certificates === undefined && others.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"))) {
+    throw invalidArgument("the other members use TLS: add --tls");
+  }
   const isSetUp = successor !== undefined && hasStarted(successor);
+  const rewrite = isSetUp ? undefined : await planSettings(context, others);
   const machineId = await readMachineId(plan);
   const isRevokedByHand = plan.certificates !== undefined && machineId === undefined;
   return {
     title: `Replace ${dead?.shown ?? name} with this machine (${plan.address})`,
     notes: [
-      ...(isSetUp ? [] : await describeSettings(context)),
+      ...(rewrite === undefined ? [] : await describeSettings(context, rewrite)),
       ...(isRevokedByHand ? ["the CA is not shared, so this does not revoke the dead machine's certificate"] : []),
     ],
     steps: [
       ...(dead === undefined ? [] : [removeStep(context, dead)]),
-      ...(isSetUp ? [] : [addStep(context), settingsStep(context)]),
+      ...(rewrite === undefined ? [] : [addStep(context), settingsStep(context, rewrite)]),
       ...(successor?.status === undefined ? [startStep(context)] : []),
       promoteStep(context),
       ...(machineId === undefined ? [] : [revokeStep(options, { names: [name], machineId })]),
@@ -88,9 +92,17 @@ async function isReplaced({ access, options, peerUrl }: Context, member: MemberR
   return isHealthy && isSetUpAs(options.settingsFile, { name, peerUrl });
 }
 
-async function describeSettings({ options, plan }: Context): Promise<readonly string[]> {
-  const isNew = (await existingConf(options.settingsFile)).kind !== "changed";
-  if (!isNew) return (await planRewrite({ ...plan, initialCluster: "" }, options)).notes;
+async function planSettings({ options, peerUrl, plan }: Context, members: readonly MemberReport[]): Promise<Rewrite> {
+  const { initialCluster } = buildInitialCluster(plan, {
+    members: members.map((member) => ({ ...member, name: member.clientUrls.length === 0 ? "" : member.name })),
+    peerUrl,
+  });
+  const clearsData = await hasData(plan.dataDir, options.settingsFile);
+  return planRewrite({ ...plan, initialCluster }, { ...options, clearsData });
+}
+
+async function describeSettings({ options }: Context, { notes }: Rewrite): Promise<readonly string[]> {
+  if ((await MachineConfig.read(options.settingsFile)).isSetUp) return notes;
   if (Object.keys(options.givenSettings).length > 0) return [];
   return [
     `${options.settingsFile} has default settings: add those of the other members to this command, as NAME=VALUE`,
@@ -139,17 +151,14 @@ function addStep({ access, peerUrl, plan }: Context): Step {
   };
 }
 
-function settingsStep({ access, options, peerUrl, plan }: Context): Step {
+function settingsStep(context: Context, { path }: Rewrite): Step {
+  const { access, options, plan } = context;
   return {
-    text: `write ${options.settingsFile}`,
+    text: `write ${path}`,
     async run(reporter) {
-      const members = await access.members();
+      // The members may have changed since the plan.
+      const { write } = await planSettings(context, await access.members());
       const kept = (await hasData(plan.dataDir, options.settingsFile)) ? await clearData(options, plan.dataDir) : "";
-      const { initialCluster } = buildInitialCluster(plan, {
-        members: members.map((member) => ({ ...member, name: member.clientUrls.length === 0 ? "" : member.name })),
-        peerUrl,
-      });
-      const { write } = await planRewrite({ ...plan, initialCluster }, options);
       return `${await write(reporter)}${kept}`;
     },
   };

@@ -2,8 +2,8 @@
 
 import { checkConf } from "../check-conf.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { formatFindings } from "../init/check-staged.ts";
 import { serviceFile } from "../init/plan.ts";
+import { formatFindings } from "../settings/check-startable.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { startLocalMember } from "./local-member.ts";
 import type { LocalOptions } from "./options.ts";

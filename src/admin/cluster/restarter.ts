@@ -56,7 +56,7 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
 }
 
 /** Replaces `{host}` and `{name}` in the command. */
-function expandCommand(command: string, { host, name, shown }: Place): string {
+export function expandCommand(command: string, { host, name, shown }: Place): string {
   return command.replace(/\{(host|name)\}/g, (_, what: "host" | "name") => {
     const word = { host, name }[what];
     if (plainWord.test(word)) return word;

@@ -1,15 +1,14 @@
 // The settings file of a machine that joins a cluster, as a member or as a proxy.
 
-import { readFile } from "node:fs/promises";
-import { serviceFiles, settingByVariable } from "../../platform/config/index.ts";
-import { recordChange } from "../durable-changes.ts";
-import { checkStaged } from "../init/check-staged.ts";
-import { existingConf, fillConf, StagedConf } from "../init/conf-file.ts";
-import { type ConfValues, editConf, parseConf } from "../init/edit-conf.ts";
+import { settingByVariable } from "../../platform/config/index.ts";
 import { describeLostSettings, listEdits, localizeSettings, type PortableSettings } from "../init/operator-settings.ts";
 import { type JoinPlan, joinSettings, type ProxyPlan, proxySettings } from "../init/plan.ts";
 import { withRenewal } from "../init/secure-cluster.ts";
 import type { Reporter } from "../reporter.ts";
+import { type CheckOptions, checkStartable } from "../settings/check-startable.ts";
+import { fillConf } from "../settings/conf-file.ts";
+import type { ConfValues } from "../settings/edit-conf.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
 import { describeOtherOwner } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
 
@@ -21,28 +20,29 @@ type Joining =
       readonly inherited?: PortableSettings | undefined;
     });
 
-interface Rewrite {
+export interface Rewrite {
   readonly isNeeded: boolean;
+  readonly path: string;
   /** Names the settings that the new file does not keep. */
   readonly notes: readonly string[];
-  /** Checks and writes the file, and keeps a copy of an edited one. @throws {AdminError} */
+  /** Writes the file, and keeps a copy of an edited one. @throws {AdminError} */
   write(reporter: Reporter): Promise<string>;
 }
 
 /**
- * Plans the new settings file. A file of the same member or proxy is edited in place, and any other file is replaced.
+ * Plans and checks the new settings. Those of the same member or proxy are edited in place, and others are replaced.
  * @throws {AdminError}
  */
-export async function planRewrite(plan: Joining, options: SetupOptions): Promise<Rewrite> {
-  const { now, settingsFile: file } = options;
-  const old = await existingConf(file);
+export async function planRewrite(plan: Joining, options: SetupOptions & CheckOptions): Promise<Rewrite> {
+  const { now } = options;
+  const old = await MachineConfig.read(options.settingsFile);
   const role = plan.kind === "proxy" ? "proxy" : "member";
-  const isEdited = old.values.size > 0 && (await describeOtherOwner(file, { name: plan.name, role })) === undefined;
+  const isEdited = old.values.size > 0 && (await describeOtherOwner(old, { name: plan.name, role })) === undefined;
   const planned = new Map([
     ...(plan.kind === "proxy"
       ? proxySettings(plan)
       : [
-          ...(await listInherited(plan, { file, kept: isEdited ? old.values : new Map() })),
+          ...listInherited(plan, [...(isEdited ? old.values.keys() : []), ...old.overrides.keys()]),
           ...joinSettings(await withRenewal(plan, options), plan.initialCluster),
         ]),
     ...localizeSettings(options.givenSettings, plan.address),
@@ -50,41 +50,27 @@ export async function planRewrite(plan: Joining, options: SetupOptions): Promise
   const edits = listEdits(old.values, planned);
   const what = `${role === "proxy" ? "a proxy" : "a joining member"}, ${plan.name}`;
   const title = `Written by etcdctl init on ${now().toISOString().slice(0, 10)}: ${what}.`;
-  const text = isEdited ? editConf(old.bytes, edits) : Buffer.from(fillConf(planned, title));
-  const isNeeded = !isEdited || edits.size > 0;
-  const isYaml = old.kind === "changed" && old.values.size === 0;
+  const config = await (isEdited ? old.edit(edits, { keepsOverrides: true }) : old.replace(fillConf(planned, title)));
+  const { path } = config;
+  const isNeeded = config.changed.length > 0;
+  const warnings = isNeeded ? await checkStartable(config, options) : [];
+  const isYaml = old.isSetUp && old.values.size === 0;
   return {
     isNeeded,
-    notes: isYaml ? [`nothing of ${file} is carried over`] : describeLostSettings(old.values, parseConf(text)),
-    write: async (reporter) =>
-      isNeeded ? install(text, { ...options, keepsOld: old.kind === "changed", reporter }) : `${file} is up to date`,
+    path,
+    notes: isYaml ? [`nothing of ${path} is carried over`] : describeLostSettings(old.values, config.values),
+    async write(reporter) {
+      if (!isNeeded) return `${path} is up to date`;
+      for (const line of warnings) reporter.warn(line);
+      const kept = await config.write({ keepsOldAt: now() });
+      return kept.length === 0 ? `wrote ${path}` : `wrote ${path}; the old file is kept as ${kept.join(" and ")}`;
+    },
   };
 }
 
-async function listInherited(
-  { address, inherited = {} }: Extract<Joining, JoinPlan>,
-  { file, kept }: { readonly file: string; readonly kept: ConfValues },
-): Promise<ConfValues> {
-  const second = file === serviceFiles[0] ? await readFile(serviceFiles[1]!).then(parseConf, () => []) : [];
+function listInherited({ address, inherited = {} }: Extract<Joining, JoinPlan>, kept: readonly string[]): ConfValues {
   // Settings are compared instead of variables, because only one of a setting's aliases may be set.
   const identify = (variable: string): string | undefined => settingByVariable.get(variable)?.name;
-  const own = new Set([...kept, ...second].map(([variable]) => identify(variable)));
+  const own = new Set(kept.map(identify));
   return new Map([...localizeSettings(inherited, address)].filter(([variable]) => !own.has(identify(variable))));
-}
-
-async function install(
-  text: Buffer,
-  options: SetupOptions & { readonly keepsOld: boolean; readonly reporter: Reporter },
-): Promise<string> {
-  const file = options.settingsFile;
-  const staged = await StagedConf.write(file, text);
-  try {
-    if (!options.skipCheck) await checkStaged(staged, options);
-  } catch (error) {
-    await staged.discard();
-    throw error;
-  }
-  const kept = await staged.putInPlace(options.keepsOld, options.now());
-  recordChange(`${file} is written`);
-  return kept === undefined ? `wrote ${file}` : `wrote ${file}; the old file is kept as ${kept}`;
 }

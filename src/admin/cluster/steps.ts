@@ -2,7 +2,6 @@
 
 import { runAsChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { UnstartableError } from "../init/check-staged.ts";
 import type { Reporter } from "../reporter.ts";
 
 export interface Step {
@@ -63,7 +62,7 @@ async function rollBack(done: readonly Step[], reporter: Reporter): Promise<void
 }
 
 function stepError({ text }: Step, error: unknown): unknown {
-  if (!(error instanceof Error) || error instanceof UnstartableError) return error;
+  if (!(error instanceof Error)) return error;
   const kind = error instanceof AdminError ? error.kind : "failed";
   return new AdminError(`cannot ${text}: ${error.message}`, { kind, cause: error });
 }

@@ -1,9 +1,10 @@
 // What this machine is set up as, for `etcdctl cluster host` and `etcdctl cluster restart --if-changed`.
 
+import { pathExists } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
-import { existingConf } from "../init/conf-file.ts";
 import { readServiceState, type ServiceState } from "../service-state.ts";
-import { hasData } from "./local-member.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
+import { hasData, readDataIds } from "./local-member.ts";
 
 export interface HostState {
   /** The role is "none" if there is no data and the settings file is missing or unchanged since installation. */
@@ -11,6 +12,9 @@ export interface HostState {
   readonly name: string;
   /** Whether the data directory holds a member. */
   readonly hasData: boolean;
+  /** The IDs in that data, in hex. */
+  readonly clusterId?: string;
+  readonly memberId?: string;
   /** Null for a settings file that no unit reads. */
   readonly service: ServiceState | null;
 }
@@ -21,13 +25,15 @@ export interface HostState {
  */
 export async function inspectHost(settingsFile: string): Promise<HostState> {
   const service = (await readServiceState(settingsFile)) ?? null;
-  const { kind } = await existingConf(settingsFile);
+  const config = await MachineConfig.read(settingsFile);
   const none = { role: "none", name: "", hasData: false, service } as const;
-  if (kind === "none" && service?.unit !== "etcd") return none;
-  const { dataDir, name, proxy } = await readMemberSettings(settingsFile);
+  if (service?.unit !== "etcd" && !(await pathExists(settingsFile))) return none;
+  const { dataDir, name, proxy } = await readMemberSettings(config);
   // A member's data takes precedence over --proxy.
-  if (await hasData(dataDir, settingsFile)) return { role: "member", name, hasData: true, service };
-  return kind === "changed" ? { role: proxy === "off" ? "member" : "proxy", name, hasData: false, service } : none;
+  if (await hasData(dataDir, settingsFile)) {
+    return { role: "member", name, hasData: true, ...(await readDataIds(dataDir, settingsFile)), service };
+  }
+  return config.isSetUp ? { role: proxy === "off" ? "member" : "proxy", name, hasData: false, service } : none;
 }
 
 /** What a restart would bring into effect; empty if nothing. */

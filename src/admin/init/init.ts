@@ -4,11 +4,13 @@ import { join } from "node:path";
 import { isOccupied, pathExists } from "../../platform/host/index.ts";
 import type { CertPaths } from "../certs/paths.ts";
 import { checkConf } from "../check-conf.ts";
+import { ioFailure } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
 import type { Environment } from "../run-child.ts";
-import { checkStaged, formatFindings } from "./check-staged.ts";
-import { fillConf, StagedConf, writeOther } from "./conf-file.ts";
-import type { ConfValues } from "./edit-conf.ts";
+import { checkStartable, formatFindings } from "../settings/check-startable.ts";
+import { fillConf, writeOther } from "../settings/conf-file.ts";
+import type { ConfValues } from "../settings/edit-conf.ts";
+import type { MachineConfig } from "../settings/machine-config.ts";
 import type { Joined } from "./join-cluster.ts";
 import { isBootstrapVariable } from "./operator-settings.ts";
 import { clusterSettings, joinSettings, type Plan, proxySettings, serviceFile, singleSettings } from "./plan.ts";
@@ -62,10 +64,8 @@ export async function isInstalled(plan: Plan, comparison: Comparison): Promise<b
 }
 
 interface InstallOptions extends CertPaths {
-  /** The result of `renderConf`. */
-  readonly conf: string;
-  /** Whether to keep a timestamped copy of the existing file. */
-  readonly keepsOld: boolean;
+  /** The new settings. */
+  readonly config: MachineConfig;
   /** Directory for the settings files of a new cluster's other machines; empty for none. */
   readonly otherHostsDirectory: string;
   readonly skipCheck: boolean;
@@ -81,30 +81,27 @@ interface Installed {
   readonly secured: Secured | undefined;
   /** Paths of the settings files for other machines, by member name. */
   readonly otherFiles: ReadonlyMap<string, string>;
-  /** Further findings about the service, which may have more settings in /etc/default/etcd. */
+  /** Further findings, about the service's account and sandbox. */
   readonly serviceFindings: readonly string[];
 }
 
-/** Issues the certificates of a new cluster, checks the settings, and installs them. @throws {AdminError} */
+/** Checks the settings, issues the certificates of a new cluster, and installs both. @throws {AdminError} */
 export async function installConf(plan: Plan, options: InstallOptions): Promise<Installed> {
-  const { env, now, reporter, settingsFile, skipCheck } = options;
-  const staged = await StagedConf.write(settingsFile, options.conf);
-  let otherFiles: ReadonlyMap<string, string>;
-  let secured: Secured | undefined;
-  let reported: readonly string[] = [];
-  try {
-    if (needsNewCertificates(plan)) {
-      const otherConfs = options.otherHostsDirectory === "" ? renderOtherConfs(plan, now()) : none;
-      secured = await secureNewCluster(staged, { ...options, now: now(), otherConfs });
-    }
-    if (!skipCheck)
-      reported = await checkStaged(staged, { settingsFile, hasCertificates: isSecure(plan), env, reporter });
-    otherFiles = await writeOtherFiles(plan, options);
-  } catch (error) {
-    await staged.discard();
-    throw error;
+  const { config, env, now, otherHostsDirectory, reporter, settingsFile, skipCheck } = options;
+  const writesCertificates = needsNewCertificates(plan);
+  const reported = await checkStartable(config, { env, skipCheck, writesCertificates });
+  for (const line of reported) reporter.warn(line);
+  const others = renderOtherConfs(plan, now());
+  const [otherConfs, separate] = otherHostsDirectory === "" ? [others, none] : [none, others];
+  for (const path of separate.keys().map((name) => join(otherHostsDirectory, `${name}.conf`))) {
+    if (await pathExists(path)) throw ioFailure(`cannot write ${path}: file already exists`);
   }
-  const kept = await staged.putInPlace(options.keepsOld, now());
+  const secured = writesCertificates
+    ? await secureNewCluster(config, { ...options, now: now(), otherConfs })
+    : undefined;
+  const otherFiles = new Map<string, string>();
+  for (const [name, conf] of separate) otherFiles.set(name, await writeOther(otherHostsDirectory, name, conf));
+  const [kept] = await config.write({ keepsOldAt: now() });
   const findings = settingsFile === serviceFile && !skipCheck ? formatFindings(await checkConf([], env)) : [];
   return { kept, secured, otherFiles, serviceFindings: findings.filter((line) => !reported.includes(line)) };
 }
@@ -129,18 +126,6 @@ function planSettings(plan: Plan, joined: Joined | undefined): ConfValues {
 
 function formatTitle({ kind, name }: Plan, now: Date): string {
   return `Written by etcdctl init on ${now.toISOString().slice(0, 10)}: ${kindDescriptions[kind]}, ${name}.`;
-}
-
-async function writeOtherFiles(
-  plan: Plan,
-  { otherHostsDirectory: directory, now }: InstallOptions,
-): Promise<ReadonlyMap<string, string>> {
-  const written = new Map<string, string>();
-  if (directory === "") return written;
-  for (const [name, conf] of renderOtherConfs(plan, now())) {
-    written.set(name, await writeOther(directory, name, conf));
-  }
-  return written;
 }
 
 const none: ReadonlyMap<string, string> = new Map();

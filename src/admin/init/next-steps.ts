@@ -2,7 +2,7 @@
 
 import { shellQuote } from "../../platform/base/index.ts";
 import { findUnitName } from "../service.ts";
-import { quotedValue } from "./edit-conf.ts";
+import { quotedValue } from "../settings/edit-conf.ts";
 import { type ClusterPlan, clusterSettings, type Plan, url } from "./plan.ts";
 import type { Secured } from "./secure-cluster.ts";
 

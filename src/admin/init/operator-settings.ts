@@ -2,9 +2,9 @@
 // rewritten, and go with the cluster to new machines. Pure functions.
 
 import { formatHostPort } from "../../platform/address/index.ts";
-import { type RunResolution, settingByVariable, toVariableName } from "../../platform/config/index.ts";
+import { type RunResolution, type Settings, settingByVariable, toVariableName } from "../../platform/config/index.ts";
 import { invalidArgument } from "../error.ts";
-import type { ConfValues } from "./edit-conf.ts";
+import type { ConfValues } from "../settings/edit-conf.ts";
 
 /** Values by variable, as in join files and backups. In a URL, `{address}` stands for the machine's address. */
 export type PortableSettings = Readonly<Record<string, string>>;
@@ -27,6 +27,11 @@ const local = /^ETCD_(WAL_DIR|(EXPERIMENTAL_)?DISTRIBUTED_TRACING_INSTANCE_ID)$/
 /** A member uses these only until it has data. */
 export function isBootstrapVariable(variable: string): boolean {
   return variable.startsWith("ETCD_INITIAL_CLUSTER");
+}
+
+/** Discovery cannot be combined with ETCD_INITIAL_CLUSTER. */
+export function usesDiscovery({ discovery, discoverySrv, discoveryEndpoints }: Settings): boolean {
+  return discovery !== "" || discoverySrv !== "" || discoveryEndpoints.length > 0;
 }
 
 function isChosen(variable: string): boolean {

@@ -5,7 +5,7 @@ import { formatHostPort } from "../../platform/address/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
 import { filesIn, proxyFilesIn } from "../certs/holder-files.ts";
 import { tlsSettings } from "../certs/host-settings.ts";
-import type { ConfValues } from "./edit-conf.ts";
+import type { ConfValues } from "../settings/edit-conf.ts";
 import { localizeSettings, type PortableSettings } from "./operator-settings.ts";
 
 export interface Host {
@@ -158,19 +158,24 @@ export function proxySettings(plan: ProxyPlan): ConfValues {
   return new Map([...settings.filter(([, value]) => value !== ""), ...localizeSettings(plan.givenSettings, address)]);
 }
 
-/** Programs on the proxy's own host need no TLS; other machines need a certificate. */
-function secureProxySettings(plan: ProxyPlan, directory: string): Pair[] {
-  const { name, address, ports, renews } = plan;
+/** The settings with which a proxy connects to members. */
+export function proxyTlsSettings({ name, renews }: Pick<Place, "name" | "renews">, directory: string): Pair[] {
   const { pairs, caBundle, revoked } = proxyFilesIn(directory, name);
-  const { cert, key } = pairs[0]!;
-  const plain = (host: string) => url({ certificates: undefined }, { host, port: ports.client });
-  const common: Pair[] = [
+  return [
     ["ETCD_TRUSTED_CA_FILE", caBundle[0]!],
     ["ETCD_CLIENT_CRL_FILE", revoked[0]!],
-    ["ETCD_CLIENT_CERT_FILE", cert],
-    ["ETCD_CLIENT_KEY_FILE", key],
+    ["ETCD_CLIENT_CERT_FILE", pairs[0]!.cert],
+    ["ETCD_CLIENT_KEY_FILE", pairs[0]!.key],
     ["ETCD_AUTO_RENEW_CERTS", renews === true ? "true" : ""],
   ];
+}
+
+/** Programs on the proxy's own host need no TLS; other machines need a certificate. */
+function secureProxySettings(plan: ProxyPlan, directory: string): Pair[] {
+  const { name, address, ports } = plan;
+  const { cert, key } = proxyFilesIn(directory, name).pairs[0]!;
+  const plain = (host: string) => url({ certificates: undefined }, { host, port: ports.client });
+  const common = proxyTlsSettings(plan, directory);
   if (address === undefined) return [...common, ["ETCD_LISTEN_CLIENT_URLS", plain("localhost")]];
   // With a host name, the TLS listener binds the wildcard address, so no plaintext listener can share its port.
   const listeners = listenHosts(address).map((host, at) =>

@@ -5,17 +5,17 @@ import { basename, join } from "node:path";
 import { makeDurableDirectory, pathExists, replaceFile } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { Distributor } from "../certs/distributor.ts";
-import { ensureCertificate } from "../certs/ensure-certificate.ts";
+import { checkRecipients, ensureCertificate } from "../certs/ensure-certificate.ts";
 import { filesIn, type HolderFiles } from "../certs/holder-files.ts";
 import { normalizeHost } from "../certs/host-names.ts";
-import { readHostSettings } from "../certs/host-settings.ts";
+import { certificateDirectory, describeHost, readMemberSettings } from "../certs/host-settings.ts";
 import { identityFile } from "../certs/identity-files.ts";
 import { loadMachineId } from "../certs/machine-id.ts";
 import { type CertPaths, describeCaPlace, locateCa } from "../certs/paths.ts";
 import { defaultDays } from "../certs/signing.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
 import type { PeerTls } from "../peer-queries.ts";
-import type { StagedConf } from "./conf-file.ts";
+import type { MachineConfig } from "../settings/machine-config.ts";
 import type { JoinPlan, Place, Plan } from "./plan.ts";
 
 /** With authentication, the CN is the user name. */
@@ -37,15 +37,19 @@ interface NewCluster extends CertPaths {
 }
 
 /** @throws {AdminError} */
-export async function secureNewCluster(staged: StagedConf, options: NewCluster): Promise<Secured> {
+export async function secureNewCluster(config: MachineConfig, options: NewCluster): Promise<Secured> {
   const { settingsFile: file, now, otherConfs } = options;
-  const host = (await readHostSettings(staged.path))!;
+  const host = describeHost(await readMemberSettings(config), certificateDirectory(file));
+  const holders = host.members.map(
+    ({ name, hosts }) => ({ name, hosts: hosts.map(normalizeHost), kind: "member" }) as const,
+  );
+  await checkRecipients([...holders, operator], { ...options, host });
   const ca = await Ca.open(await locateCa(options), { now, ifMissing: "create" });
   try {
     const distributor = await Distributor.begin(ca, options, host);
     const copyCommands = new Map<string, string>();
-    for (const { name, hosts } of host.members) {
-      const holder = { name, hosts: hosts.map(normalizeHost), kind: "member" } as const;
+    for (const holder of holders) {
+      const { name } = holder;
       await ensureCertificate({ ...holder, days: defaultDays }, { ca, distributor, now });
       if (distributor.isLocal(holder)) continue;
       const conf = otherConfs.get(name);

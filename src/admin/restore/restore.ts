@@ -6,7 +6,6 @@ import type { RestoredPoint } from "../../store/datadir/index.ts";
 import type { OperationClock, StoreLog } from "../backup/operation.ts";
 import type { ChosenPoint } from "../backup/recorded.ts";
 import { formatTime } from "../backup/revision-at-time.ts";
-import { writeSettings } from "../cluster/local-member.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
 import { downloadStore, type Model } from "./like-member.ts";
@@ -197,11 +196,11 @@ class Restore {
     const { member, members, memberFile, data, others, service } = plan;
     const { reporter, signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
     // A member with data ignores ETCD_INITIAL_CLUSTER, so the setting can be written after the start.
-    const formerSettings = await writeMembers(memberFile, plan).catch((error: Error) => {
+    const newSettings = await writeMembers(memberFile, plan).catch((error: Error) => {
       reporter.warn(`Warning: set the initial cluster in ${memberFile} to ${formatMembers(members)}: ${error.message}`);
       return undefined;
     });
-    const isChanged = this.#putBack !== undefined || formerSettings !== undefined || needsStart(plan);
+    const isChanged = this.#putBack !== undefined || newSettings !== undefined || needsStart(plan);
     if (service === undefined) {
       await data.removeUnfinished();
       await data.confirm();
@@ -212,7 +211,7 @@ class Restore {
     if (outcome === "failed") {
       await service.stop();
       await this.#putBack?.();
-      if (formerSettings !== undefined) await writeSettings(memberFile, formerSettings);
+      await newSettings?.revert();
       await service.start();
       await data.removeUnfinished();
       throw new Error(

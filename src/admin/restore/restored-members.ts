@@ -1,11 +1,12 @@
 // The members of a restored cluster: which they are, and their entry in the settings.
-import { readFile } from "node:fs/promises";
+
 import { isSameUrlList } from "../../platform/address/index.ts";
 import type { ListedMember } from "../../platform/base/index.ts";
 import { parseInitialCluster, type Settings } from "../../platform/config/index.ts";
-import { changeSettings } from "../cluster/local-member.ts";
 import { invalidArgument } from "../error.ts";
+import { usesDiscovery } from "../init/operator-settings.ts";
 import { describeMembersSource, type KnownMembers } from "../known-members.ts";
+import { editSettings, type MachineConfig } from "../settings/machine-config.ts";
 
 /** Formats the members as for `--initial-cluster`. They are sorted, so that equal lists give equal text. */
 export function formatMembers(members: readonly ListedMember[]): string {
@@ -57,16 +58,16 @@ export function isConfigured({ initialCluster }: Settings, members: readonly Lis
 
 /**
  * Sets ETCD_INITIAL_CLUSTER, unless the file configures discovery, which cannot be combined with it.
- * @returns the former content of the file, or undefined if nothing was changed
+ * @returns the written settings, or undefined if nothing was changed
  * @throws {Error}
  */
 export async function writeMembers(
   file: string,
   { settings, members }: { readonly settings: Settings; readonly members: readonly ListedMember[] },
-): Promise<Buffer | undefined> {
+): Promise<MachineConfig | undefined> {
   if (isConfigured(settings, members) || settings.initialCluster.length === 0) return undefined;
-  const text = await readFile(file, "utf8");
-  if (/^\s*ETCD_DISCOVERY(_SRV|_ENDPOINTS)?=\S/m.test(text)) return undefined;
-  if (!/^#?ETCD_\w+=/m.test(text)) throw new Error("it does not consist of ETCD_ variables");
-  return changeSettings(file, new Map([["ETCD_INITIAL_CLUSTER", formatMembers(members)]]));
+  if (usesDiscovery(settings)) return undefined;
+  const config = await editSettings(file, new Map([["ETCD_INITIAL_CLUSTER", formatMembers(members)]]));
+  await config.write();
+  return config;
 }

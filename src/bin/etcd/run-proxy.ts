@@ -240,6 +240,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
     describe: () => describeProxy(settings, metrics),
     certificateEnd: tls.certificateEnd,
     borrowDescriptor: () => limiters.client.borrow(),
+    endpoints: settings.proxyEndpoints.map(({ href }) => href),
     async findSeeds() {
       const clientUrls = settings.proxyEndpoints.map(({ href }) => href);
       if (clientUrls.length > 0) return { peerUrls: [], clientUrls };

@@ -23,11 +23,15 @@ export async function useAdminIdentity(
 ): Promise<void> {
   if (tlsFlags.some((name) => flags.isGiven(name))) return;
   const file = flags.find("file") ? flags.text("file") : io.env[settingsFileVariable] || settingsFileDefault;
-  if (!hasIdentityBeside(file)) return;
-  const { findAdminAccess, listMemberEndpoints } = await import("../../admin/certs/admin-access.ts");
+  if (!includesOthers && !hasIdentityBeside(file)) return;
+  const { findAdminAccess, findPlainEndpoint, listMemberEndpoints } = await import("../../admin/certs/admin-access.ts");
   const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
   const access = await findAdminAccess(file, endpoints);
-  if (access === undefined) return;
+  if (access === undefined) {
+    const plain = includesOthers && endpoints === undefined ? await findPlainEndpoint(file) : undefined;
+    if (plain !== undefined) flags.set("endpoints", plain);
+    return;
+  }
   if (endpoints === undefined) {
     const others = includesOthers ? await listMemberEndpoints(file) : [];
     flags.set("endpoints", [...new Set([access.endpoint, ...others])].join());

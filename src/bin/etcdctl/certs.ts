@@ -7,6 +7,7 @@ import { CertManager } from "../../admin/certs/manager.ts";
 import { describeCaPlace } from "../../admin/certs/paths.ts";
 import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
 import type { Reporter } from "../../admin/reporter.ts";
+import { MachineConfig } from "../../admin/settings/machine-config.ts";
 import { formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
 import { formatFinding } from "../../platform/base/index.ts";
 import {
@@ -21,6 +22,8 @@ import {
 import { readCertPaths } from "./cert-paths.ts";
 import { prepare } from "./connection.ts";
 
+const silent: Reporter = { info() {}, warn() {} };
+
 /** Opens the CA, runs `work`, and prints the next steps: the files to copy, then those that `work` returns. */
 async function withManager(
   invocation: CliInvocation,
@@ -32,7 +35,13 @@ async function withManager(
   const { flags, io } = invocation;
   const { finish, isDryRun, reporter } = openOutcome(invocation);
   const writeLog = { isDryRun, paths: new Set<string>() };
-  const manager = await CertManager.open({ ...readCertPaths(flags), writeLog, now: io.date(), reporter, mayCreate });
+  const options = { ...readCertPaths(flags), now: io.date(), mayCreate };
+  if (!isDryRun) {
+    // A silent dry run comes first, so that a command that refuses its last operand has changed nothing.
+    const trial = { ...options, writeLog: { isDryRun: true, paths: new Set<string>() }, reporter: silent };
+    await work(await CertManager.open(trial), silent);
+  }
+  const manager = await CertManager.open({ ...options, writeLog, reporter });
   try {
     if (isDryRun) reporter.info("This is a dry run, which changes nothing. A real run would report:");
     const last = await work(manager, reporter);
@@ -94,7 +103,8 @@ export async function issueMembers(invocation: CliInvocation): Promise<void> {
     const isUsed = host === undefined || host.isSecure || !members.some((m) => m.name === host.name);
     if (isUsed) return [];
     const lines = tlsSettings(host.files, manager.ca.place.isShared).map(([variable, value]) => `${variable}=${value}`);
-    const where = `set these in ${flags.text("file")}, and use https:// in its URLs (see the manual's how-to/tls.md for a running cluster). Do the same on the other machines, with their own names:`;
+    const { path } = await MachineConfig.read(flags.text("file"));
+    const where = `set these in ${path}, and use https:// in its URLs (for a running cluster, use etcdctl cluster enable-tls instead). Do the same on the other machines, with their own names:`;
     return [[where, ...lines].join("\n      ")];
   });
 }

@@ -3,6 +3,7 @@
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
+import { planTlsMove } from "../../admin/cluster/enable-tls.ts";
 import { planGrow } from "../../admin/cluster/grow.ts";
 import { planMove } from "../../admin/cluster/move.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
@@ -86,6 +87,7 @@ export async function remove(invocation: CliInvocation): Promise<void> {
     names,
     isInverted: flags.bool("all-except"),
     isDeadOnly: flags.bool("dead-only"),
+    keepsProxies: flags.bool("keep-proxies"),
   });
   await confirmAndRun(invocation, task);
 }
@@ -100,6 +102,18 @@ export async function move(invocation: CliInvocation): Promise<void> {
   const access = isOffline ? undefined : await openAccess(invocation);
   const options = { ...readSharedOptions(invocation), hosts };
   const task = await (access === undefined ? planOfflineMove(options) : planMove(access, options));
+  await confirmAndRun(invocation, task);
+}
+
+export async function enableTls(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArguments("cluster enable-tls command accepts no arguments");
+  const task = await planTlsMove(await loadCommandConfig(invocation, { includesOthers: true }), {
+    ...readSharedOptions(invocation),
+    finishes: flags.bool("finish"),
+    waits: !flags.bool("no-wait"),
+    sshCommand: flags.text("ssh-command"),
+  });
   await confirmAndRun(invocation, task);
 }
 
@@ -121,7 +135,7 @@ async function openAccess(invocation: CliInvocation): Promise<ClusterAccess> {
   return new ClusterAccess(await loadCommandConfig(invocation, { includesOthers: true }));
 }
 
-/** The flags of grow, move and recover. */
+/** The flags of grow, move, enable-tls and recover. */
 function readSharedOptions(invocation: CliInvocation): JoinFileOptions & RestarterOptions {
   const { flags } = invocation;
   return {

@@ -20,7 +20,7 @@ export {
   type UnitEnvironment,
 } from "./service-files.ts";
 export * from "./service-settings.ts";
-export type { Settings } from "./settings.ts";
+export { redactValue, type Settings } from "./settings.ts";
 export * from "./source.ts";
 export { toVariableName } from "./table/setting.ts";
 export { settingByVariable } from "./table/settings-table.ts";

@@ -1,4 +1,5 @@
 import { isLoopback } from "../address/index.ts";
+import { type TlsReport, withTls } from "../base/index.ts";
 import type { Settings } from "./settings.ts";
 import { findRow } from "./table/settings-table.ts";
 
@@ -21,4 +22,14 @@ export function plainListeners(
       .filter((url) => url.scheme === "http" && !isLoopback(url.host))
       .map(({ href }) => ({ flag: findRow(name).flag, url: href })),
   );
+}
+
+export function classifyListeners({
+  listenClientUrls,
+  listenClientHttpUrls,
+  listenPeerUrls,
+}: Settings): TlsReport["listeners"] {
+  const urls = [...listenClientUrls, ...listenClientHttpUrls, ...listenPeerUrls].map(({ href }) => href);
+  if (urls.every((url) => withTls(url) === url)) return "tls";
+  return urls.every((url) => urls.includes(withTls(url))) ? "both" : "plain";
 }

@@ -1,36 +1,91 @@
-// Reconstructs the settings that systemd/etcd.service passes to the member. They come from the unit's ETCD_DATA_DIR,
-// its two environment files, and the flags in DAEMON_ARGS.
+// Reconstructs the settings that a systemd unit passes to etcd: its own variables, its environment files, and the
+// flags in ExecStart=, which may refer to both.
 import { ConfigError } from "./config-error.ts";
 import { type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
 import { readEnvironmentFile } from "./readers/env-file.ts";
-import type { Given, ParsedSource } from "./readers/parsed-source.ts";
+import type { ParsedSource } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
+import { readEnvironment } from "./readers/variables.ts";
 import { ignoredFileWarnings, type ServiceFile } from "./service-files.ts";
 
 /** The environment files in the order in which the unit reads them. If both set a variable, the later file wins. */
 export const serviceFiles: readonly string[] = ["/etc/etcd/etcd.conf", "/etc/default/etcd"];
-const serviceDataDir = "/var/lib/etcd/default";
-const argumentsVariable = "DAEMON_ARGS";
+
+export interface ServiceUnit {
+  /** The variables of Environment=, which the files override. */
+  readonly variables: ReadonlyMap<string, string>;
+  readonly files: readonly string[];
+  /** etcd's arguments before variables are expanded. Undefined if a script computes them. */
+  readonly words: readonly string[] | undefined;
+}
+
+/** systemd/etcd.service, for where systemd cannot be queried. */
+export const packagedUnit: ServiceUnit = {
+  variables: new Map([["ETCD_DATA_DIR", "/var/lib/etcd/default"]]),
+  files: serviceFiles,
+  words: ["$DAEMON_ARGS"],
+};
+
+/** Parses the output of `systemctl show`. Returns undefined if the unit does not exist. */
+export function parseServiceUnit(lines: readonly string[]): ServiceUnit | undefined {
+  const select = (name: string): string[] => lines.map(splitPair).flatMap(([key, text]) => (key === name ? text : []));
+  const command = /argv\[\]=(.*?) ; ignore_errors=/.exec(select("ExecStart")[0] ?? "")?.[1];
+  if (command === undefined) return undefined;
+  return {
+    variables: new Map(select("Environment").flatMap(splitWords).map(splitPair)),
+    files: select("EnvironmentFiles").map((entry) => entry.replace(/ \(ignore_errors=.*/, "")),
+    words: findArguments(splitWords(command)),
+  };
+}
+
+/** etcd may run behind a shell or a program such as ionice, and a redirection may follow its arguments. */
+function findArguments(command: readonly string[]): string[] | undefined {
+  const start = command.findIndex((word) => /^(etcd|\/.*\/etcd)$/.test(word)) + 1;
+  const end = command.findIndex((word, at) => at >= start && /^\d?[>|&;]/.test(word));
+  const words = command.slice(start, end < 0 ? undefined : end);
+  const isComputed =
+    command.slice(0, start).some((word) => /^ETCD_|[;&]/.test(word)) ||
+    words.some((word) => /[$`]/.test(word.replace(variableReference, "")));
+  return start === 0 || isComputed || !/^[-$]/.test(words[0] ?? "-") ? undefined : words;
+}
+
+const variableReference = /\$\{(\w+)\}|\$(\w+)/g;
+
+export function splitPair(text: string): [string, string] {
+  const [name = "", ...value] = text.split("=");
+  return [name, value.join("=")];
+}
 
 export interface ServiceSettings {
   readonly environment: ParsedSource;
+  /** All variables of the process, including those that are not settings. */
+  readonly variables: ReadonlyMap<string, string>;
   readonly argv: readonly string[];
   /** Every data directory that the files name, even if a later line overrides it or systemd ignores the line. */
   readonly dataDirs: readonly NamedDataDir[];
 }
 
-export function readServiceSettings(files: readonly ServiceFile[]): ServiceSettings {
-  const sources = files.map(({ path, text, systemdText = text }) => readEnvironmentFile(systemdText, path, "systemd"));
-  const givens = sources.flatMap((parsed) => parsed.givens);
-  const daemonArguments = files
-    .flatMap(({ text, systemdText = text }) => scanAssignments(systemdText))
-    .findLast(({ name }) => name === argumentsVariable);
+export function readServiceSettings(files: readonly ServiceFile[], unit: ServiceUnit = packagedUnit): ServiceSettings {
+  const assigned = new Map(
+    files.flatMap(({ text, systemdText = text }) => scanAssignments(systemdText)).map((one) => [one.name, one.value]),
+  );
+  const variables = new Map([...unit.variables, ...assigned]);
+  const sources = [
+    readEnvironment(Object.fromEntries([...unit.variables].filter(([name]) => !assigned.has(name)))),
+    ...files.map(({ path, text, systemdText = text }) => readEnvironmentFile(systemdText, path, "systemd")),
+  ];
+  const expand = (word: string): string =>
+    word.replace(variableReference, (_, braced, bare) => variables.get(braced ?? bare) ?? "");
   return {
     environment: {
-      givens: givens.some(({ setting }) => setting === "dataDir") ? givens : [unitDataDir, ...givens],
+      // An empty assignment cancels the earlier ones.
+      givens: sources
+        .flatMap(({ givens }) => givens)
+        .filter(({ source }) => source.kind !== "file" || variables.get(source.key) !== ""),
       warnings: [...files.flatMap(ignoredFileWarnings), ...sources.flatMap((parsed) => parsed.warnings)],
     },
-    argv: splitWords(daemonArguments?.value ?? ""),
+    variables,
+    argv: (unit.words ?? []).flatMap((word) => (/^\$\w+$/.test(word) ? splitWords(expand(word)) : expand(word))),
     dataDirs: files.flatMap(({ path, text }) => namedDataDirs(readEnvironmentFile(text, path).givens)),
   };
 }
@@ -61,15 +116,8 @@ export function locateInFiles(error: ConfigError, files: readonly ServiceFile[])
   });
 }
 
-const unitDataDir: Given = {
-  setting: "dataDir",
-  flag: "data-dir",
-  text: serviceDataDir,
-  source: { kind: "environment", variable: "ETCD_DATA_DIR" },
-};
-
 /** Splits a value like systemd does for `$NAME` in a command line: at white space outside of quotes. */
-export function splitWords(text: string): string[] {
+function splitWords(text: string): string[] {
   return [...text.matchAll(/(?:"[^"]*"|'[^']*'|[^\s"']+)+/g)].map(([word]) =>
     word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"),
   );

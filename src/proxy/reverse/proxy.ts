@@ -65,6 +65,8 @@ export interface ProxyDeps {
   dial(url: string): Promise<Duplex>;
   /** Connects to a client URL for HTTP/1.1. */
   transportFor(url: URL): MemberTransport;
+  /** The value of --proxy-endpoints. */
+  readonly endpoints: readonly string[];
   /** Resolves the configured seed URLs. @throws {Error} while they cannot be resolved */
   findSeeds(): Promise<Seeds>;
   /** Requests the member list from a peer URL. */

@@ -13,15 +13,10 @@ const codes = `
   data-dir-member data-dir-missing
   data-dir-needs-repair data-dir-permissive data-dir-proxy data-dir-restore-unfinished
   data-dir-unreadable data-dir-unusable data-dir-upstream
-<<<<<<< ours
   directory-inaccessible directory-not-creatable disk-space-low disk-space-ok host-user-exposed
   key-mismatch key-world-readable
-  limits-file-invalid listen-failed listen-in-use-by-member listen-ok listen-privileged-port listen-unencrypted
-=======
-  directory-inaccessible directory-not-creatable disk-space-low disk-space-ok key-mismatch key-world-readable
   limits-file-invalid listen-failed listen-in-use-by-member listen-ok listen-overlap
   listen-privileged-port listen-unencrypted
->>>>>>> theirs
   log-output-unusable peers-file-unwritable renewal-inaccessible renewal-read-only
   sandbox-read-only setting-invalid setting-warning settings-file-unreadable socket-not-creatable socket-path-occupied
   socket-path-too-long tls-file-invalid tls-file-unreadable tls-suites-unavailable

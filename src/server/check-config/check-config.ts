@@ -1,17 +1,18 @@
 // `etcd --check-config`: runs every check of the settings that does not need a running server. Leaves nothing behind.
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { readUnit } from "../../admin/service.ts";
 import { lookupHost } from "../../platform/address/index.ts";
 import { type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {
   checkSettings,
   decodeServiceFile,
+  packagedUnit,
   type RunResolution,
   readServiceSettings,
   type ServiceFile,
   type SettingsCheck,
   type SettingsInput,
-  serviceFiles,
 } from "../../platform/config/index.ts";
 import { type Account, findAccessError, resolveAccount } from "../../platform/host/index.ts";
 import { readLimits } from "../limits-file/index.ts";
@@ -46,9 +47,10 @@ export async function examineConfig(
   form: "text" | "json",
   input: SettingsInput,
 ): Promise<{ readonly text: string; readonly exitCode: number }> {
-  const { files, unreadable } = checksService(input) ? await readServiceFiles(input) : { files: [], unreadable: [] };
-  const isService = files.length > 0;
-  const service = isService ? readServiceSettings(files) : undefined;
+  const unit = checksService(input) ? ((await readUnit("etcd")) ?? packagedUnit) : undefined;
+  const { files, unreadable } = await readServiceFiles(unit?.files ?? [], input);
+  const isService = files.length > 0 || (unit !== undefined && unit !== packagedUnit);
+  const service = isService ? readServiceSettings(files, unit) : undefined;
   const check =
     service === undefined
       ? await checkSettings(input)
@@ -63,7 +65,7 @@ export async function examineConfig(
   ]);
   const problems = findings.filter(({ severity }) => severity === "problem").length;
   const checked = isService
-    ? `the settings of the etcd service in ${files.map(({ path }) => path).join(" and ")}`
+    ? `the settings of the etcd service in ${files.map(({ path }) => path).join(" and ") || "its unit"}`
     : "the settings of this command line and environment";
   const lines =
     form === "json"
@@ -93,10 +95,10 @@ interface ServiceFiles {
   readonly unreadable: readonly Finding[];
 }
 
-async function readServiceFiles({ readFile }: SettingsInput): Promise<ServiceFiles> {
+async function readServiceFiles(paths: readonly string[], { readFile }: SettingsInput): Promise<ServiceFiles> {
   const files: ServiceFile[] = [];
   const unreadable: Finding[] = [];
-  for (const path of serviceFiles) {
+  for (const path of paths) {
     try {
       files.push(decodeServiceFile(path, await readFile(path)));
     } catch (error) {

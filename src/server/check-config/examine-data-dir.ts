@@ -53,7 +53,9 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
     };
   }
   for (const path of await listPinned(dataDir)) findings.push(...(await examineRights(path, { about, account })));
-  const isRunning = await isLocked(join(dataDir, dataDirLockName));
+  const isRunning = await isLocked(
+    report.holds === "upstream" ? memberPaths(dataDir).upstreamStore : join(dataDir, dataDirLockName),
+  );
   const importOn = settings.importUpstreamData || (report.holds === "upstream" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn, wantsProxy }));
   if (await isImportUnfinished(dataDir).catch(() => false)) {

@@ -1,5 +1,5 @@
 // Communication between members, whatever carries it: etcd's rafthttp in production, a simulated network in tests.
-import type { MonotonicMs, ProxyContact } from "../../platform/base/index.ts";
+import type { MonotonicMs, ProxyContact, TlsReport } from "../../platform/base/index.ts";
 import type { Message, ReceivedMessage } from "../../raft/index.ts";
 
 /** Sends to the other members. Nothing here throws or waits: what cannot be delivered is dropped and reported. */
@@ -226,6 +226,7 @@ export interface PeerHandler {
   reportPosition?(caller: PeerCaller): DataPosition;
   /** The proxies that have probed this member since its start. */
   listProxies?(): readonly ProxyContact[];
+  reportTls?(): Promise<TlsReport>;
   /** This handler is absent if the member does not share a CA. */
   readonly sharedCa?: SharedCaHandler | undefined;
   /** Describes, as JSON, what the member's data was restored from. Resolves to undefined if it was not restored. */

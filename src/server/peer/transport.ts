@@ -7,6 +7,7 @@ import {
   type Logger,
   type MonotonicMs,
   proxyContactsPath,
+  tlsReportPath,
 } from "../../platform/base/index.ts";
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../../raft/index.ts";
 import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.ts";
@@ -48,6 +49,7 @@ import {
   serveProxies,
   serveRenewalBatch,
   serveState,
+  serveTlsReport,
   serveVersion,
   statePath,
 } from "./queries/endpoints.ts";
@@ -366,6 +368,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     ["/leases", (request, response) => serveLeaseRenewal(options, request, response)],
     ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
     ["/downgrade/enabled", (request, response) => serveDowngradeEnabled(options, request, response)],
+    [tlsReportPath, (request, response) => serveTlsReport(options, request, response)],
     [proxyContactsPath, (request, response) => serveProxies(options, request, response)],
     [renewalBatchPath, (request, response) => serveRenewalBatch(options, request, response)],
     [statePath, (request, response) => serveState(options, request, response)],

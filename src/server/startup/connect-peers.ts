@@ -1,4 +1,4 @@
-import { type Clock, jsonMarker } from "../../platform/base/index.ts";
+import { type Clock, jsonMarker, type TlsReport } from "../../platform/base/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import {
   hostMarker,
@@ -7,6 +7,7 @@ import {
   type Metrics,
   restoreNotePath,
 } from "../../platform/host/index.ts";
+import { decodeMembers } from "../../store/membership/index.ts";
 import type { MemberCerts } from "../certs/index.ts";
 import type { MemberDeps } from "../core/index.ts";
 import { createTransport, type ProbeListener } from "../peer/index.ts";
@@ -40,9 +41,22 @@ export function connectPeers(
       const note = await marker.read().catch(() => undefined);
       return typeof note === "object" ? JSON.stringify(note) : undefined;
     };
+    const reportTls = (): Promise<TlsReport> => {
+      const others = decodeMembers(handler.membersJson()).filter(({ id }) => id !== own.memberId);
+      return listeners.tlsReporter.report(
+        others.flatMap((member) => member.peerUrls),
+        tls.peerRoutes,
+      );
+    };
     const transport = createTransport(
       identity,
-      { ...handler, restoredFrom, sharedCa: certs?.sharedCa, listProxies: () => listeners.proxyContacts.list() },
+      {
+        ...handler,
+        restoredFrom,
+        reportTls,
+        sharedCa: certs?.sharedCa,
+        listProxies: () => listeners.proxyContacts.list(),
+      },
       {
         clock,
         logger,

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import { availableParallelism } from "node:os";
 import type { Duplex } from "node:stream";
 import { type Clock, type DataCondition, type Logger, ProxyContacts, Turns } from "../../platform/base/index.ts";
-import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
+import { classifyListeners, type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
 import {
   type ConnectionLimiter,
   type ConnectionLimiterDeps,
@@ -45,6 +45,7 @@ import type { Tracing } from "../tracing/index.ts";
 import { runtimeBytes } from "./cache-sizes.ts";
 import type { MemberConditions } from "./conditions/member-conditions.ts";
 import { debugVars } from "./debug-vars.ts";
+import { TlsReporter } from "./tls-reporter.ts";
 
 interface ListenersDeps {
   readonly member: Member;
@@ -131,6 +132,7 @@ interface Bound {
 export class Listeners {
   /** The proxies that have contacted the client listeners. The list is served at the peer listeners. */
   readonly proxyContacts: ProxyContacts;
+  readonly tlsReporter: TlsReporter;
   readonly #listeners: Bound[] = [];
   readonly #peerListeners: Bound[] = [];
   readonly #peers = new PendingListener("--listen-peer-urls");
@@ -138,16 +140,17 @@ export class Listeners {
   readonly #metrics: PendingListener;
   #close: (graceMs: number) => Promise<void> = async () => {};
 
-  private constructor(deps: ConnectionLimiterDeps) {
+  private constructor(settings: Settings, deps: ConnectionLimiterDeps) {
     const limiters = limitConnections(deps);
     this.proxyContacts = new ProxyContacts(deps.clock);
+    this.tlsReporter = new TlsReporter(classifyListeners(settings), deps.clock);
     this.#clients = new PendingListener("--listen-client-urls", limiters.client);
     this.#metrics = new PendingListener("--listen-metrics-urls", limiters.metrics);
   }
 
   /** @throws {ListenError} naming the setting and the address */
   static async bind(settings: Settings, deps: ConnectionLimiterDeps): Promise<Listeners> {
-    const bound = new Listeners(deps);
+    const bound = new Listeners(settings, deps);
     const wanted: readonly { urls: readonly EtcdUrl[]; pending: PendingListener; setting?: string }[] = [
       { urls: settings.listenPeerUrls, pending: bound.#peers },
       { urls: settings.listenClientUrls, pending: bound.#clients },
@@ -265,7 +268,11 @@ export class Listeners {
       },
     });
     const metrics = http1Server(metricsEndpoints(source), logger, { onInternalError });
-    const serving = { accept: (socket: Duplex) => clients.accept(socket), tls: tls.clients, clock };
+    const accept = (socket: Duplex): void => {
+      this.tlsReporter.recordClient(socket);
+      clients.accept(socket);
+    };
+    const serving = { accept, tls: tls.clients, clock };
     const plan = planThreads(settings.ioThreads, { cores: availableParallelism(), memoryBytes: memoryLimitBytes() });
     const threads = new IoThreads({ ...serving, plan, logger, onInternalError });
     this.#clients.open({ ...serving, threads });

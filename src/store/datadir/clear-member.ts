@@ -1,7 +1,18 @@
-// Puts the data of a member aside, so that its next start is that of a new member.
+// Finds a member's data, and puts it aside, so that its next start is that of a new member.
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
-import { isOccupied, isReplacementUnfinished, type MemberLocation, replaceMember } from "../../platform/host/index.ts";
+import {
+  hostDisk,
+  isOccupied,
+  isReplacementUnfinished,
+  keepAliveDuring,
+  type MemberLocation,
+  memberPaths,
+  RealClock,
+  replaceMember,
+} from "../../platform/host/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { salvageMetadata } from "../wal/index.ts";
 import { memberTools, withStoppedMember } from "./data-dir.ts";
 import { exists } from "./new-directory.ts";
 
@@ -9,6 +20,13 @@ import { exists } from "./new-directory.ts";
 export async function hasMemberData({ dataDir, walDir }: MemberLocation): Promise<boolean> {
   if ((await isReplacementUnfinished(dataDir)) || (await isOccupied(join(dataDir, "member")))) return true;
   return walDir !== "" && (await exists(walDir)) && (await readdir(walDir)).some((name) => name.endsWith(".wal"));
+}
+
+/** Reads the start of the WAL, which needs no lock. @throws {Error} */
+export async function readMemberIds({ dataDir, walDir }: MemberLocation): Promise<etcdserverpb.Metadata | undefined> {
+  const place = { dir: memberPaths(dataDir, walDir).wal, clock: new RealClock() };
+  const metadata = await keepAliveDuring(salvageMetadata(hostDisk(), place));
+  return metadata && etcdserverpb.Metadata.decode(metadata);
 }
 
 /** @returns the directories in which the data is kept @throws {DataInUseError} */

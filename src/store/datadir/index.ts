@@ -1,4 +1,4 @@
-export { clearMember, hasMemberData } from "./clear-member.ts";
+export { clearMember, hasMemberData, readMemberIds } from "./clear-member.ts";
 export { cloneMember } from "./clone-member.ts";
 export { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
 export {

@@ -137,6 +137,7 @@ only while all other voters are healthy. No file on the removed machine is delet
         caFlag,
         { name: "all-except", kind: "bool", help: "keeps the named members and proxies, and removes all others" },
         { name: "dead-only", kind: "bool", help: "keeps members and proxies that are running" },
+        { name: "keep-proxies", kind: "bool", help: "removes only members" },
       ],
       load: async () => (await import("../cluster.ts")).remove,
     },
@@ -160,6 +161,32 @@ only while all other voters are healthy. No file on the removed machine is delet
       short: "Checks variables that are to override this machine's settings, as /etc/default/etcd does",
       flags: [settingsFlag],
       load: async () => (await import("../cluster-inspect.ts")).checkSettings,
+    },
+    {
+      name: "enable-tls",
+      operands: "[options]",
+      short: "Moves a running cluster and its proxies to TLS",
+      long: `Run it on the machine of a member. It creates a CA, and restarts one member at a time to serve TLS beside plain
+HTTP, on the same ports. Once the members have verified each other's listeners, they and the proxies switch to TLS.
+Other clients keep working without TLS until you run it with --finish, which first lists them.
+
+Every other machine gets a join file for "etcdctl init --from". With --ssh-command, this command runs that itself.
+`,
+      flags: [
+        { name: "finish", kind: "bool", help: "takes the last step: members accept only clients with a certificate" },
+        {
+          name: "ssh-command",
+          kind: "string",
+          help: "command that runs its arguments as root on another machine, such as 'ssh root@{host}'",
+        },
+        { name: "no-wait", kind: "bool", help: "exits when it has written a join file; a later run continues" },
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => name === "out"),
+        { ...restartCommandFlag, help: "command that restarts this machine's member, if no systemd unit runs it" },
+        { ...waitFlag, initial: "1h" },
+      ],
+      load: async () => (await import("../cluster.ts")).enableTls,
     },
     {
       name: "recover",

@@ -6,12 +6,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { fillConf, StagedConf } from "../../../admin/init/conf-file.ts";
-import { quotedValue } from "../../../admin/init/edit-conf.ts";
 import { rejectUnreachable } from "../../../admin/init/join-cluster.ts";
 import { startCommand } from "../../../admin/init/next-steps.ts";
-import { shippedConf } from "../../../admin/init/shipped-conf.ts";
 import { parseHosts } from "../../../admin/init/validate.ts";
+import { fillConf, writeConf } from "../../../admin/settings/conf-file.ts";
+import { quotedValue } from "../../../admin/settings/edit-conf.ts";
+import { shippedConf } from "../../../admin/settings/shipped-conf.ts";
 import { FakeServer, unaryHandler } from "../../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../../platform/cli/testing/fake-io.ts";
 import { PowerCut } from "../../../platform/host/testing/power-cut.ts";
@@ -351,7 +351,7 @@ test("a file that is replaced several times within a second is kept each time", 
   const now = new Date("2030-01-02T03:04:05Z");
   for (const text of ["a", "b", "c"]) {
     writeFileSync(file, text);
-    await (await StagedConf.write(file, "next")).putInPlace(true, now);
+    await writeConf(file, Buffer.from("next"), { keepsOldAt: now });
   }
   const kept = readdirSync(place).filter((name) => name !== "etcd.conf");
   assert.deepEqual(kept.map((name) => readFileSync(join(place, name), "utf8")).sort(), ["a", "b", "c"]);

@@ -7,18 +7,12 @@ import { readJoinFile } from "../../../admin/cluster/join-file.ts";
 import type { SetupOptions } from "../../../admin/cluster/options.ts";
 import { planProxyFromFile } from "../../../admin/cluster/proxy-from-file.ts";
 import { planReplacement } from "../../../admin/cluster/replace.ts";
-import { UnstartableError } from "../../../admin/init/check-staged.ts";
-import { existingConf } from "../../../admin/init/conf-file.ts";
+import { planTlsFromFile } from "../../../admin/cluster/tls-from-file.ts";
 import { parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
+import { MachineConfig } from "../../../admin/settings/machine-config.ts";
 import { isThisMachine, parseDialAddress } from "../../../platform/address/index.ts";
-import {
-  badArguments,
-  type CliInvocation,
-  exitCodes,
-  type FlagValues,
-  QuietExit,
-} from "../../../platform/cli/index.ts";
+import { badArguments, type CliInvocation, type FlagValues } from "../../../platform/cli/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
 import { pathExists } from "../../../platform/host/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
@@ -31,13 +25,9 @@ import { initSettings } from "./write-settings.ts";
 /** Runs `etcdctl init`. Without `--from` or `--replace`, it writes the settings but does not start the member. */
 export async function init(invocation: CliInvocation): Promise<void> {
   const { flags } = invocation;
-  try {
-    if (flags.text("from") !== "") await initFromFile(invocation);
-    else if (flags.text("replace") !== "") await initReplacement(invocation);
-    else await initSettings(invocation);
-  } catch (error) {
-    throw error instanceof UnstartableError ? new QuietExit(exitCodes.error) : error;
-  }
+  if (flags.text("from") !== "") await initFromFile(invocation);
+  else if (flags.text("replace") !== "") await initReplacement(invocation);
+  else await initSettings(invocation);
 }
 
 async function initFromFile(invocation: CliInvocation): Promise<void> {
@@ -45,9 +35,10 @@ async function initFromFile(invocation: CliInvocation): Promise<void> {
   const { flags } = invocation;
   const file = await readJoinFile(flags.text("from"));
   if (flags.text("file") === "-") throw badArguments("--from needs a settings file to write, not -");
+  const options = readSetupOptions(invocation);
+  if (file.format === 3) return confirmAndRun(invocation, await planTlsFromFile(file, options));
   const own = await findOwnSettings(flags, file.name);
   const dataDir = flags.isGiven("data-dir") ? flags.text("data-dir") : (own?.dataDir ?? file.dataDir);
-  const options = readSetupOptions(invocation);
   const placed = { ...file, dataDir };
   await confirmAndRun(
     invocation,
@@ -89,9 +80,9 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
 
 /** Returns this machine's existing settings for that member, so that it keeps its data directory by default. */
 async function findOwnSettings(flags: FlagValues, name: string): Promise<Settings | undefined> {
-  const file = flags.text("file");
-  if ((await existingConf(file)).kind !== "changed") return undefined;
-  const settings = await readMemberSettings(file).catch(() => undefined);
+  const config = await MachineConfig.read(flags.text("file"));
+  if (!config.isSetUp) return undefined;
+  const settings = await readMemberSettings(config).catch(() => undefined);
   return settings?.name === name && isAbsolute(settings.dataDir) ? settings : undefined;
 }
 
@@ -117,6 +108,5 @@ function readSetupOptions(invocation: CliInvocation): SetupOptions {
     givenSettings: parseSettingOperands(invocation.args),
     force: flags.bool("force"),
     skipCheck: flags.bool("skip-check"),
-    hasCertificates: flags.bool("tls"),
   };
 }

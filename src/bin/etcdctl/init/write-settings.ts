@@ -1,8 +1,6 @@
 // etcdctl init without --from and --replace: writes settings, and starts nothing.
 
 import { randomBytes } from "node:crypto";
-import { existingConf } from "../../../admin/init/conf-file.ts";
-import { parseConf } from "../../../admin/init/edit-conf.ts";
 import {
   installConf,
   isInstalled,
@@ -15,6 +13,8 @@ import { nextSteps } from "../../../admin/init/next-steps.ts";
 import { describeLostSettings, parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { Plan } from "../../../admin/init/plan.ts";
 import { type Secured, withRenewal } from "../../../admin/init/secure-cluster.ts";
+import { parseConf } from "../../../admin/settings/edit-conf.ts";
+import { MachineConfig } from "../../../admin/settings/machine-config.ts";
 import {
   badArguments,
   CliError,
@@ -91,7 +91,7 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
   const { plan, isAdding } = setup;
   const { finish, isDryRun, reporter } = openOutcome(invocation);
   const [file, otherHostsDirectory] = [flags.text("file"), flags.text("other-hosts")];
-  const old = await existingConf(file);
+  const old = await MachineConfig.read(file);
   const what = `${kindDescriptions[plan.kind]}, ${plan.name}`;
   const comparison = { existing: old.values, joined: setup.found, otherHostsDirectory };
   const isWritten = await isInstalled(plan, {
@@ -99,7 +99,6 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
     isExact: flags.bool("force"),
     isTokenGenerated: flags.text("token") === "",
   });
-  if (!isWritten && old.kind === "changed") await checkMayReplace(invocation, setup);
   if (isAdding && isDryRun) reporter.info(`Would add ${plan.name} as a member`);
   const listNext = (written: Pick<Parameters<typeof nextSteps>[0], "memberId" | "otherFiles" | "secured">): string[] =>
     nextSteps({ ...written, plan, file, endpoints: flags.list("endpoints").join(",") });
@@ -113,6 +112,8 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
     return finish(isAdding, { file, notes: [], next });
   }
   const conf = renderConf(plan, { joined: setup.found, now: io.date() });
+  const config = await old.replace(conf);
+  if (old.isSetUp) await checkMayReplace(invocation, setup);
   const notes = describeLostSettings(old.values, parseConf(Buffer.from(conf)));
   const noteLines = notes.map((note) => `Note: ${note}`);
   if (isDryRun) {
@@ -121,8 +122,7 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
   }
   const installed = await installConf(plan, {
     ...readCertPaths(flags),
-    conf,
-    keepsOld: old.kind === "changed",
+    config,
     otherHostsDirectory,
     skipCheck: flags.bool("skip-check"),
     env: io.env,

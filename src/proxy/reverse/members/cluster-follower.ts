@@ -1,4 +1,5 @@
-import type { Logger, Timer } from "../../../platform/base/index.ts";
+import { includesUrl } from "../../../platform/address/index.ts";
+import { type Logger, type Timer, withTls } from "../../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { MemberPool, type ProbeResult, probeCall, type UpstreamDeps, upstreamLimits } from "../../core/index.ts";
 import { followLimits } from "../limits.ts";
@@ -19,6 +20,7 @@ interface FollowerDeps extends BindingDeps, UpstreamDeps {
   findSeeds(): Promise<Seeds>;
   /** Requests the member list from a peer URL. */
   queryPeer(url: string): Promise<ListedCluster>;
+  readonly endpoints: readonly string[];
   readonly refreshIntervalMs: number;
 }
 
@@ -54,7 +56,7 @@ export class ClusterFollower {
   }
 
   start(): void {
-    this.#pool.use(this.#binding.known.clientUrls.map((url) => [url]));
+    this.#pool.use(this.#preferTls(this.#binding.known.clientUrls).map((url) => [url]));
     this.#later(0);
   }
 
@@ -161,9 +163,16 @@ export class ClusterFollower {
     const before = this.#members.join();
     this.#members = members
       .filter(({ clientUrls, isLearner }) => clientUrls.length > 0 && !isLearner)
-      .map(({ clientUrls }) => clientUrls);
+      .map(({ clientUrls }) => this.#preferTls(clientUrls));
     if (this.#members.join() !== before) this.#aliases.clear();
     this.#useListed();
+  }
+
+  /** During a move to TLS, members advertise plain URLs of ports that the settings name only with TLS. */
+  #preferTls(urls: readonly string[]): string[] {
+    const { endpoints } = this.#deps;
+    const hasMoved = (url: string): boolean => includesUrl(endpoints, withTls(url)) && !includesUrl(endpoints, url);
+    return [...new Set(urls.map((url) => (hasMoved(url) ? withTls(url) : url)))];
   }
 
   #useListed(): void {
@@ -184,8 +193,8 @@ export class ClusterFollower {
   #useEverything(): void {
     if (this.#isStopped) return;
     const listed = new Set(this.#members.flat());
-    const others = new Set([...this.#binding.known.clientUrls, ...this.#seeds.clientUrls, ...this.#candidates]);
-    const singles = [...others].filter((url) => !listed.has(url)).map((url) => [url]);
+    const others = this.#preferTls([...this.#binding.known.clientUrls, ...this.#seeds.clientUrls, ...this.#candidates]);
+    const singles = others.filter((url) => !listed.has(url)).map((url) => [url]);
     this.#pool.use([...this.#members, ...singles]);
   }
 

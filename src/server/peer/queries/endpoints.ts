@@ -64,6 +64,12 @@ export const serveProxies = getEndpoint("application/json", ({ handler }) =>
   JSON.stringify(handler.listProxies?.() ?? []),
 );
 
+/** `GET /appliance/tls` */
+export const serveTlsReport = getEndpoint("application/json", async ({ handler }) => {
+  if (handler.reportTls === undefined) throw notFound();
+  return JSON.stringify(await handler.reportTls());
+});
+
 /** `GET /downgrade/enabled`: `true` or `false`, as text. */
 export const serveDowngradeEnabled = getEndpoint("text/plain", async ({ handler }) => {
   const enabled = await callHandler({}, () => handler.downgradeEnabled?.());
