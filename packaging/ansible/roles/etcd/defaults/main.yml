@@ -24,3 +24,18 @@ etcd_backup_settings: {}
 
 # Members and proxies outside the inventory are removed and revoked, except for those with these names.
 etcd_unmanaged: []
+
+# If this is a list, a running member or proxy is removed only if the list names it.
+etcd_removable: null
+
+# The user that programs on a proxy's host act as, without a password. "" is no user, and null changes nothing.
+etcd_host_user: null
+
+# Allows replacing a running upstream etcd, whose data is imported.
+etcd_adopt: false
+
+# For a cluster without TLS: "start" adds TLS, and "finish" also shuts out the clients that do not use it.
+etcd_tls_move: none
+
+# Variables for etcdctl, such as ETCDCTL_USER, while the members have no admin identity.
+etcd_etcdctl_environment: {}

@@ -13,6 +13,9 @@ options:
   input:
     description: Standard input, encoded in base64. It is never logged.
     type: str
+  variables:
+    description: Environment variables as JSON, encoded in base64. They are never logged.
+    type: str
 """
 
 import base64
@@ -26,16 +29,23 @@ def main():
         argument_spec={
             "argv": {"type": "list", "elements": "str", "required": True},
             "input": {"type": "str", "no_log": True},
+            "variables": {"type": "str", "no_log": True},
         },
         supports_check_mode=True,
     )
     mode = "--dry-run" if module.check_mode else "--yes"
     command = [module.get_bin_path("etcdctl", required=True), *module.params["argv"], "--write-out=json", mode]
     data = base64.b64decode(module.params["input"] or "")
-    code, stdout, stderr = module.run_command(command, data=data, binary_data=True, expand_user_and_vars=False)
+    variables = json.loads(base64.b64decode(module.params["variables"] or "") or "{}")
+    code, stdout, stderr = module.run_command(
+        command, data=data, binary_data=True, expand_user_and_vars=False, environ_update=variables
+    )
     if code != 0:
         module.fail_json(msg=stderr.strip(), rc=code)
     result = json.loads(stdout)
+    # Of a task's result, Ansible prints only the warnings by default.
+    if result.get("removed") and not module.check_mode:
+        module.warn("Removed from the cluster: " + ", ".join(result["removed"]))
     module.exit_json(diff={"prepared": stderr if result["changed"] else ""}, **result)
 
 

@@ -14,8 +14,13 @@
         input: "{{ etcd_join_file.content }}"
       delegate_to: "{{ etcd_joining.host }}"
   always:
-    - name: Delete the join file
-      ansible.builtin.file:
-        path: "{{ etcd_join_dir }}/{{ etcd_joining.name }}.join"
-        state: absent
+    - name: Delete the join file and the other copies of its keys
+      ansible.builtin.command:
+        argv:
+          - rm
+          - -rf
+          - "{{ etcd_join_dir }}/{{ etcd_joining.name }}.join"
+          - /etc/etcd/ca/members/{{ etcd_joining.name }}/pki
+          - /etc/etcd/ca/proxies/{{ etcd_joining.name }}/pki
+      changed_when: true
       delegate_to: "{{ etcd_survey.coordinator }}"

@@ -1,35 +1,51 @@
 ---
 - name: Check the inventory
   ansible.builtin.assert:
-    that: ('etcd_members' in group_names) != ('etcd_proxies' in group_names)
-    fail_msg: A host must be in exactly one of the groups etcd_members and etcd_proxies.
+    that:
+      - ('etcd_members' in group_names) != ('etcd_proxies' in group_names)
+      - etcd_tls_move in ['none', 'start', 'finish']
+      - etcd_removable is not string
+    fail_msg: >-
+      A host must be in exactly one of the groups etcd_members and etcd_proxies.
+      etcd_tls_move must be none, start or finish, and etcd_removable a list.
     quiet: true
+
+- name: Prepare the import of upstream's data
+  ansible.builtin.import_tasks: adopt.yml
 
 - name: Install the package
   ansible.builtin.import_tasks: install.yml
   when: etcd_package | length > 0
 
-- name: Write the settings
-  ansible.builtin.import_tasks: settings.yml
-
 - name: Find out what each host is
   ansible.builtin.import_tasks: survey.yml
 
-# A failure stops all hosts, so that no second member is touched.
 - name: Manage the cluster
-  any_errors_fatal: true
+  module_defaults:
+    etcdctl:
+      variables: "{{ etcd_etcdctl_environment | to_json | b64encode if etcd_etcdctl_environment else '' }}"
   block:
-    - name: Create the cluster
-      ansible.builtin.include_tasks: create.yml
-      when: etcd_survey.is_new
+    # A failure stops all hosts, so that no second member is touched.
+    - name: Manage the members
+      any_errors_fatal: true
+      block:
+        - name: Write the settings of the hosts without a running member
+          ansible.builtin.import_tasks: settings.yml
+          vars:
+            etcd_configured: "{{ inventory_hostname }}"
+          when: etcd_has_commands and not (etcd_host.has_data and etcd_host.is_running)
 
-    - name: Change the members and users
-      ansible.builtin.include_tasks: members.yml
-      when: etcd_can_query
+        - name: Create the cluster
+          ansible.builtin.include_tasks: create.yml
+          when: etcd_survey.is_new
 
-- name: Set up the proxies
-  ansible.builtin.include_tasks: proxies.yml
-  when: etcd_can_query and etcd_wanted_role == 'proxy'
+        - name: Change the members and users
+          ansible.builtin.include_tasks: members.yml
+          when: etcd_can_query
+
+    - name: Set up the proxies
+      ansible.builtin.include_tasks: proxies.yml
+      when: etcd_can_query and etcd_wanted_role == 'proxy'
 
 - name: Set up the backups
   ansible.builtin.include_tasks: backups.yml

@@ -10,11 +10,18 @@
   when: inventory_hostname == etcd_survey.coordinator
   vars:
     etcd_names: "{{ etcd_survey.names.split(',') | select }}"
+    # A missing group may be a typo, and is not an empty one.
+    etcd_keeps: "{{ [] if 'etcd_proxies' in groups else ['--keep-proxies'] }}"
+    etcd_is_complete: "{{ etcd_survey.members | length == groups.etcd_members | length }}"
   block:
     # A dead member would block all other changes. A reinstalled host has left one behind under its own name.
     - name: Remove dead members and proxies whose hosts are gone or reinstalled
       etcdctl:
-        argv: "{{ ['cluster', 'remove', '--dead-only', '--all-except', etcd_name] + etcd_names | difference(etcd_survey.blank) }}"
+        argv: "{{ ['cluster', 'remove', '--dead-only'] + item }}"
+      # Members that have just started do not know yet which proxies are running.
+      loop: >-
+        {{ [etcd_survey.blank | difference([etcd_name]),
+        ['--all-except'] + etcd_names + (etcd_keeps if etcd_removable is none else ['--keep-proxies'])] | select }}
       register: etcd_dead
       when: etcd_survey.knows_names
 
@@ -22,8 +29,12 @@
       ansible.builtin.include_tasks: restart-member.yml
       loop: "{{ etcd_survey.members | selectattr('has_data') | map(attribute='host') }}"
       loop_control:
-        loop_var: etcd_member_host
+        loop_var: etcd_configured
       when: not (ansible_check_mode and etcd_dead is changed)
+
+    - name: Move the cluster to TLS
+      ansible.builtin.include_tasks: tls.yml
+      when: etcd_tls_move != 'none' and not (ansible_check_mode and etcd_dead is changed)
 
     - name: Find the members to add
       etcdctl:
@@ -41,13 +52,30 @@
       when: not ansible_check_mode
 
     # The member that replaces a running one may be missing from this run.
-    - name: Remove the members and proxies that are not in the inventory
+    - name: Find the members and proxies that are not in the inventory
       etcdctl:
-        argv: "{{ ['cluster', 'remove', '--all-except'] + etcd_names }}"
-      when: etcd_survey.knows_names and etcd_survey.members | length == groups.etcd_members | length
+        argv: "{{ ['cluster', 'remove', '--all-except'] + etcd_names + etcd_keeps }}"
+      check_mode: true
+      register: etcd_surplus
+      when: etcd_survey.knows_names and etcd_is_complete
 
+    - name: Check that they may be removed
+      ansible.builtin.fail:
+        msg: >-
+          These hosts are not in the inventory, but may be running: {{ etcd_protected | sort | join(', ') }}.
+          Put them back, or name them in etcd_removable or etcd_unmanaged.
+      vars:
+        etcd_protected: "{{ etcd_surplus.running | difference(etcd_removable) }}"
+      when: etcd_surplus is changed and etcd_removable is not none and etcd_protected | length > 0
+
+    - name: Remove them
+      etcdctl:
+        argv: "{{ ['cluster', 'remove'] + etcd_surplus.removed }}"
+      when: etcd_surplus is changed
+
+    # Root has no password, and etcdctl uses its certificate only once TLS is required.
     - name: Set the users and roles
       etcdctl:
         argv: [auth, apply, "-"]
         input: "{{ {'roles': etcd_roles, 'users': {'root': {}} | combine(etcd_users)} | to_json | b64encode }}"
-      when: etcd_users | length > 0
+      when: etcd_users | length > 0 and etcd_tls.isComplete | default(true)

@@ -6,12 +6,22 @@
   run_once: true
   register: etcd_listed
 
-- name: Add a proxy that is new, reinstalled or revoked
-  when: etcd_host.role == 'none' or etcd_name not in etcd_listed.proxies | map(attribute='name')
+- name: Add a proxy that is new, reinstalled or revoked, or has another user
+  vars:
+    etcd_known: "{{ etcd_listed.proxies | selectattr('name', '==', etcd_name) }}"
+  when: >-
+    etcd_host.role == 'none' or etcd_known | length == 0
+    or etcd_host_user not in [none, etcd_known[0].hostUser or '']
   block:
     - name: Write the join file of the proxy
       etcdctl:
-        argv: [cluster, add-proxy, "{{ etcd_host.operand }}", --out, "{{ etcd_join_dir }}", "{{ etcd_port_flags[0] }}"]
+        argv:
+          - cluster
+          - add-proxy
+          - "{{ etcd_host.operand }}"
+          - --out={{ etcd_join_dir }}
+          - --host-user={{ etcd_host_user or '' }}
+          - "{{ etcd_port_flags[0] }}"
       delegate_to: "{{ etcd_survey.coordinator }}"
       # The commands take turns with the CA's lock.
       throttle: 4

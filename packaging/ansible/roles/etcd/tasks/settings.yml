@@ -4,21 +4,17 @@
 - name: Write the settings to /etc/default/etcd
   ansible.builtin.blockinfile:
     path: /etc/default/etcd
-    block: "# Variables of etcd_settings.\n{{ lookup('ansible.builtin.template', 'variables.j2') }}"
+    block: "{{ hostvars[etcd_configured].etcd_settings_block }}"
     create: true
     group: etcd
     mode: "0640"
     validate: etcdctl cluster check-settings %s
-  vars:
-    etcd_variables: "{{ etcd_settings }}"
-    etcd_booleans: ["true", "false"]
+  delegate_to: "{{ etcd_configured }}"
   no_log: true
   register: etcd_written
   ignore_errors: true
-  when: etcd_has_commands
 
 - name: Show why the settings were not written
   ansible.builtin.fail:
     msg: "{{ etcd_written.msg }}"
-  any_errors_fatal: true
   when: etcd_written is failed

@@ -29,10 +29,21 @@
       role: "{{ etcd_found.role | default('unknown') }}"
       has_data: "{{ etcd_found.hasData | default(false) }}"
       is_running: "{{ etcd_found.service.isRunning | default(false) }}"
+      cluster: "cluster {{ etcd_found.clusterId | default('unknown') }}"
+      member: "member {{ etcd_found.memberId | default('unknown') }}"
+
+- name: Format the settings
+  ansible.builtin.set_fact:
+    etcd_settings_block: "# Variables of etcd_settings.\n{{ lookup('ansible.builtin.template', 'variables.j2') }}"
+  vars:
+    etcd_variables: "{{ etcd_settings }}"
+    etcd_booleans: ["true", "false"]
+  no_log: true
 
 - name: Combine the descriptions
   ansible.builtin.set_fact:
     etcd_survey:
+      hosts: "{{ etcd_reached }}"
       members: "{{ etcd_reached_members }}"
       # Commands for the whole cluster run on this host.
       coordinator: "{{ (etcd_running + etcd_with_data + etcd_reached_members) | map(attribute='host') | first | default('') }}"
@@ -54,3 +65,18 @@
     etcd_with_data: "{{ etcd_reached_members | selectattr('has_data') }}"
     etcd_running: "{{ etcd_with_data | selectattr('is_running') }}"
   run_once: true
+
+# Single members that started with default settings all have the same IDs.
+- name: Check that the members belong to one cluster
+  ansible.builtin.fail:
+    msg: >-
+      The hosts have data of different clusters:
+      {% for host in etcd_identified %}{{ host.name }} is {{ host.member }} of {{ host.cluster }}. {% endfor %}
+      Find out which cluster has your data. Then remove the other hosts from the inventory, or reinstall them.
+  vars:
+    etcd_identified: "{{ etcd_survey.members | rejectattr('cluster', '==', 'cluster unknown') }}"
+  any_errors_fatal: true
+  run_once: true
+  when: >-
+    etcd_identified | map(attribute='cluster') | unique | length > 1
+    or etcd_identified | map(attribute='member') | unique | length < etcd_identified | length
