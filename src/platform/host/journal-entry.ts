@@ -5,13 +5,17 @@
 //   ETCD_EVENT                               the message without its fields
 //   ETCD_MEMBER, ETCD_CLUSTER, ETCD_TERM, ETCD_REVISION   the member's state when the line was written
 //   ETCD_PEER, ETCD_REMOTE, ETCD_STAGE       the other member, the client, the slow stage that the line is about
+//   ETCD_DETAILS                             with --readable-journal, that line; MESSAGE is then a sentence
+
 import { escapeControls, type LogFields, type LogValue, redactCredentials } from "../base/index.ts";
+import { formatJournalText, noticeEvents } from "./journal-text.ts";
 import type { LineLevel } from "./log-line.ts";
 
 /** SYSLOG_IDENTIFIER of the appliance's entries, for `journalctl -t etcd`. */
 export const journalIdentifier = "etcd";
 /** Longer messages are cut: a datagram must fit the socket's buffer (net.core.wmem_default, 208 KiB). */
 const messageCharsMax = 48 * 1024;
+const sentenceCharsMax = 4 * 1024;
 const valueCharsMax = 1024;
 
 /** Severities of syslog(3), as etcd maps its levels. */
@@ -40,6 +44,8 @@ export interface MemberContext {
   readonly cluster: string;
   readonly term: number;
   readonly revision: number;
+  /** The members' names by their IDs. */
+  listNames?(): ReadonlyMap<string, string>;
 }
 
 /** Maps the keys of log fields, as etcd names them, to journal fields. */
@@ -61,6 +67,7 @@ export function journalEntry(
   line: string,
   { level, caller, msg, fields }: LogEntry,
   context: MemberContext | undefined,
+  { isReadable = false }: { readonly isReadable?: boolean | undefined } = {},
 ): Buffer {
   const values = new Map<string, string>([
     ["PRIORITY", String(priorities[level])],
@@ -77,6 +84,12 @@ export function journalEntry(
     if (field !== undefined && isSimple(value)) values.set(field, String(value));
   }
   let text = `MESSAGE=${oneLine(line, messageCharsMax)}\n`;
+  // Programs read the audit log.
+  if (isReadable && msg !== "audit") {
+    const sentence = formatJournalText(msg, fields ?? {}, context?.listNames?.() ?? new Map());
+    text = `MESSAGE=${oneLine(sentence, sentenceCharsMax)}\nETCD_DETAILS=${oneLine(line, messageCharsMax)}\n`;
+    if (level === "info" && noticeEvents.has(msg)) values.set("PRIORITY", "5");
+  }
   for (const [name, value] of values) {
     text += `${name}=${escapeControls(oneLine(redactCredentials(value), valueCharsMax))}\n`;
   }

@@ -18,6 +18,8 @@ interface JournalSinkOptions {
   readonly name: string;
   readonly sender: DatagramSender;
   readonly droppedLine: DroppedLine;
+  /** --readable-journal */
+  readonly isReadable?: boolean | undefined;
   /** The member of this process, once there is one. */
   context(): MemberContext | undefined;
 }
@@ -49,7 +51,7 @@ export class JournalSink implements LogSink {
   }
 
   write(line: string, entry: LogEntry): void {
-    const bytes = journalEntry(line, entry, this.#options.context());
+    const bytes = journalEntry(line, entry, this.#options.context(), this.#options);
     if (this.#pending.length === 0 && this.#options.sender.send(bytes)) return;
     if (this.#pendingBytes + bytes.length > pendingCharsMax) {
       this.#dropped += 1;

@@ -30,6 +30,7 @@ export interface LogOptions {
   readonly outputs?: readonly string[];
   /** Default "json". */
   readonly format?: LogFormat;
+  readonly readableJournal?: boolean;
   /** Rotation applies only to outputs that are regular files. */
   readonly rotation?: LogRotation;
   /** $JOURNAL_STREAM: which descriptor systemd has connected to its journal. */
@@ -151,7 +152,8 @@ export class Log {
       const path = options.journalDatagramPath ?? journalDatagramPath;
       const sender = existsSync(path) ? openDatagrams(path) : undefined;
       const context = () => this.#member();
-      if (sender !== undefined) return new JournalSink({ name: output, sender, droppedLine, context });
+      if (sender !== undefined)
+        return new JournalSink({ name: output, sender, droppedLine, context, isReadable: options.readableJournal });
     }
     if (standard === undefined) {
       return new JournalStreamSink(options.journalStreamPath ?? journalStreamPath, { droppedLine, setting });

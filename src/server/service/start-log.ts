@@ -24,6 +24,7 @@ export function openLog(settings: Settings, clock: Clock): Log {
     level: settings.debug ? "debug" : settings.logLevel,
     outputs: settings.logOutputs,
     format: settings.logFormat,
+    readableJournal: settings.readableJournal,
     journalStream: process.env.JOURNAL_STREAM,
     ...(settings.enableLogRotation && { rotation: parseLogRotation(settings.logRotationConfigJson) }),
   });

@@ -44,6 +44,13 @@ const loggingSettings = {
     group: "logging",
     help: "Whether log lines are JSON or plain text",
   }),
+  readableJournal: setting({
+    flag: "readable-journal",
+    kind: bool,
+    default: "false",
+    group: "logging",
+    help: "Writes sentences with member names to systemd's journal, and the usual lines to its field ETCD_DETAILS",
+  }),
   enableLogRotation: setting({
     flag: "enable-log-rotation",
     kind: bool,

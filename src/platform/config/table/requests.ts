@@ -59,7 +59,7 @@ export const requestSettings = {
     kind: threadCount,
     default: "0",
     group: "client",
-    help: "Threads for the sockets and TLS of client connections; 0 for none. With auto, a member with at least 4 cores and 1 GiB uses up to 4 for the connections beyond its first 128",
+    help: "Threads for the sockets and TLS of client connections; 0 for none. With auto, a member on a large machine uses them when it has many connections",
   }),
   socketReusePort: setting({
     flag: "socket-reuse-port",

@@ -50,6 +50,7 @@ const ownFlags = [
   "io-threads",
   "limits-file",
   "proxy-endpoints",
+  "readable-journal",
 ];
 
 test("the table has no flag that etcd lacks, except for the appliance's own", () => {
