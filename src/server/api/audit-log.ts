@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, escapeControls, statusNames } from "../../platform/base/index.ts";
+import { type Clock, escapeControls, statusNames } from "../../platform/base/index.ts";
 import type { LogSink } from "../../platform/host/index.ts";
 import type { Identity } from "../../store/auth/index.ts";
 import {
@@ -11,7 +11,7 @@ import {
 } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type AuditLine, extractSubject, type Subject, truncateName } from "./audit-line.ts";
-import { findCommonName } from "./call-credentials.ts";
+import { findCommonName, findUser } from "./call-credentials.ts";
 import { onWrite } from "./call-writes.ts";
 import { ListSource } from "./long-lists.ts";
 import { ResponseSource } from "./response-source.ts";
@@ -155,12 +155,7 @@ export class AuditLog {
 
   /** Returns undefined if the call has no user, or if its token is unknown. */
   #userOf(call: Client): string | undefined {
-    try {
-      return truncateName(this.#deps.identify(call).user);
-    } catch (error) {
-      if (error instanceof EtcdError) return undefined;
-      throw error;
-    }
+    return truncateName(findUser(() => this.#deps.identify(call)));
   }
 
   #logWatchCreation(call: ServerCall, request: unknown, response: Buffer): void {

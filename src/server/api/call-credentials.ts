@@ -1,4 +1,5 @@
 // How a client identifies itself in a call: with a token, or with the certificate of its connection.
+import { EtcdError } from "../../platform/base/index.ts";
 import { anonymous, type Identity } from "../../store/auth/index.ts";
 import type { ServerCall } from "../../wire/grpc/index.ts";
 import { intermediaryField, localClientMark } from "../../wire/http/index.ts";
@@ -35,4 +36,14 @@ export function extractCredentials({ metadata, peer }: Call): CallCredentials {
  */
 export function identify({ users }: { readonly users: Authenticator }, call: Call): Identity {
   return users.isAuthEnabled ? users.identify(extractCredentials(call)) : anonymous;
+}
+
+/** For logs. Undefined if the call's token is unknown. */
+export function findUser(identifyCall: () => Identity): string | undefined {
+  try {
+    return identifyCall().user;
+  } catch (error) {
+    if (error instanceof EtcdError) return undefined;
+    throw error;
+  }
 }

@@ -16,7 +16,7 @@ import { methods } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { authService } from "./auth.ts";
-import { identify } from "./call-credentials.ts";
+import { findUser, identify } from "./call-credentials.ts";
 import { callMetrics } from "./call-metrics.ts";
 import { clusterService } from "./cluster.ts";
 import { findErrorCode } from "./error-code.ts";
@@ -116,8 +116,15 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
   };
 }
 
-function createSlowCallLog({ clock, logger, metrics, warnUnaryMs }: ClientServerOptions): SlowCallLog {
-  return slowCallLog({ clock, logger, methods, stages: metrics.stages, warnMs: warnUnaryMs });
+function createSlowCallLog({ clock, logger, member, metrics, warnUnaryMs }: ClientServerOptions): SlowCallLog {
+  return slowCallLog({
+    clock,
+    logger,
+    methods,
+    stages: metrics.stages,
+    warnMs: warnUnaryMs,
+    findUser: (call) => findUser(() => identify(member, call)),
+  });
 }
 
 function createHooks(
@@ -127,7 +134,7 @@ function createHooks(
   const counted = callMetrics(metrics, methods);
   const onCallEnd = (report: CallReport, call: ServerCall): void => {
     counted.onCallEnd(report, call);
-    slow.onCallEnd(report);
+    slow.onCallEnd(report, call);
   };
   if (audit === undefined && traces === undefined) return { ...counted, onCallEnd };
   return {

@@ -35,6 +35,7 @@ function guardMethod(method: ServiceMethod, gate: Gate, audit: AuditLog | undefi
         return method.handle(request, call);
       };
       const serve = (request: unknown, call: ServerCall) => {
+        call.request = request;
         const ready = gate.whenReady(call);
         return ready === undefined ? handle(request, call) : ready.then(() => handle(request, call));
       };

@@ -41,13 +41,14 @@ export function kvService(
   const identity = ResponseHeader.encode(ResponseHeader.create({ clusterId, memberId }));
   const stamp = (revision: number): HeaderStamp => ({ identity, revision, raftTerm: member.raft.term });
   const buildResponse = <Result extends OperationResult>(
-    { path, response }: { readonly path: string; readonly response: MessageEncoder<Response<Result>> },
+    { response }: { readonly response: MessageEncoder<Response<Result>> },
     result: Result,
-    { memory, peer: { remoteAddress } }: ServerCall,
+    call: ServerCall,
   ): Response<Result> | LargeMessage | Promise<LargeMessage> => {
     const whole = { header: stamp(result.revision), result };
     const { reservedBytes } = result;
     if (reservedBytes === undefined) return whole;
+    const { memory } = call;
     const length = response.size(whole);
     const stored = [...listStored(result)];
     if (stored.length === 0 && (length <= largeResponseBytes || isSingle(result))) {
@@ -58,7 +59,7 @@ export function kvService(
     let onSent: (() => void) | undefined;
     const message = new LargeMessage(new ResponseSource(whole, { length, kv: member.kv, onClose: () => onSent?.() }));
     const begin = (): LargeMessage => {
-      onSent = slow.startResponse({ path, remoteAddress, bytes: length });
+      onSent = slow.startResponse(call, length);
       return message;
     };
     const neededBytes = sizeInMemory(length, stored) - reservedBytes;

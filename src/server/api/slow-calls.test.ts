@@ -10,13 +10,16 @@ import { slowCallLog } from "./slow-calls.ts";
 const { Put, Range } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
 
+const peer = { remoteAddress: "10.0.0.7:4711", commonNames: [] };
+const call = { path: Range.path, peer, metadata: { get() {}, getAll: () => [] } } as never;
+
 function setUp(warnMs: number) {
   const clock = new ManualClock();
   const lines: [string, LogFields | undefined][] = [];
-  const warn = (text: string, fields?: LogFields) => void lines.push([text, fields]);
+  const warn = (text: string, fields?: LogFields) => void lines.push([text, JSON.parse(JSON.stringify(fields))]);
   const logger = { debug() {}, info() {}, warn, error() {} };
   const stages = new StageTimes();
-  const log = slowCallLog({ clock, logger, methods, stages, warnMs });
+  const log = slowCallLog({ clock, logger, methods, stages, warnMs, findUser: () => undefined });
   const took = (path: string, durationMs: number): void => {
     const report: CallReport = {
       path,
@@ -28,7 +31,7 @@ function setUp(warnMs: number) {
       receivedMessages: 1,
       sentMessages: 1,
     };
-    log.onCallEnd(report);
+    log.onCallEnd(report, call);
   };
   return { clock, lines, log, stages, took };
 }
@@ -81,7 +84,7 @@ test("the slowest stage is named", () => {
 test("a client that reads a large response slowly is logged, once in a burst", () => {
   const { clock, lines, log } = setUp(300);
   const response = { path: Range.path, remoteAddress: "10.0.0.7:4711", bytes: 9_000_000 };
-  const [quick, slow, another] = [1, 2, 3].map(() => log.startResponse(response));
+  const [quick, slow, another] = [1, 2, 3].map(() => log.startResponse(call, response.bytes));
   clock.advance(300);
   quick!();
   assert.equal(lines.length, 0);

@@ -73,6 +73,8 @@ export interface ServerCall {
   readonly path: string;
   readonly metadata: Metadata;
   readonly peer: Peer;
+  /** The request of a unary call, if the handler keeps it here for `onCallEnd`. */
+  request?: unknown;
   /** The deadline on the server's clock, if the client set one. It is slightly later than the client's own. */
   readonly deadlineMs: MonotonicMs | undefined;
   /**
@@ -109,6 +111,7 @@ const none: readonly HeaderPair[] = [];
  * once, in `settle`, which also reports it to the hooks.
  */
 export abstract class Call implements ServerCall {
+  request: unknown;
   readonly deadlineMs: MonotonicMs | undefined;
   protected readonly stream: Http2Stream;
   protected readonly context: CallContext;
@@ -287,6 +290,7 @@ export abstract class Call implements ServerCall {
       },
       this,
     );
+    this.request = undefined;
   }
 
   /**

@@ -21,7 +21,7 @@ import {
 import { callLimits } from "../limits.ts";
 import { type CallDeps, type CallStart, endCall } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
-import { isFromLearner, responseHeaders, withTimeout } from "./headers.ts";
+import { isFromLearner, responseHeaders, withClientAddress, withTimeout } from "./headers.ts";
 import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 
 /**
@@ -164,7 +164,8 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
     });
   }
 
-  #send(link: MemberLink, headers: OutgoingHeaders): void {
+  #send(link: MemberLink, shared: OutgoingHeaders): void {
+    const headers = withClientAddress(shared, this.client.peer.remoteAddress);
     // A call moves only once, because it may itself be what stalls the members.
     const use = this.#hasMoved ? movedUse : this.#start.request.method.use;
     this.#attempts++;

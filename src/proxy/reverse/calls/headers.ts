@@ -1,5 +1,7 @@
 // Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
+
 import { unescape as percentDecode } from "node:querystring";
+import { canonicalHost, stripPort } from "../../../platform/address/index.ts";
 import { etcdErrors } from "../../../platform/base/index.ts";
 import { browserFields, intermediaryField } from "../../../wire/http/index.ts";
 import {
@@ -130,6 +132,13 @@ function read({ status, fields }: ResponseHead): OutgoingHeaders {
       commonNames.has(name) || (name === "grpc-status" && value === "0") || (name === "grpc-message" && value === ""),
   );
   return isCommon ? common.of(pairs) : pairs;
+}
+
+/** Names a client on another machine, for the member's log. Local clients keep sharing their compressed headers. */
+export function withClientAddress(headers: OutgoingHeaders, remoteAddress: string): OutgoingHeaders {
+  if (!/^(?!127\.0\.0\.1:|\[::1\]|\[::ffff:127\.0\.0\.1\])[\d[]/.test(remoteAddress)) return headers;
+  const pairs = headers instanceof ConstantHeaders ? headers.fields : headers;
+  return [...pairs, ["x-forwarded-for", canonicalHost(stripPort(remoteAddress))]];
 }
 
 /** Replaces `grpc-timeout` with the time that is left after a request has waited for a member. */

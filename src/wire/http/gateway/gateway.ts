@@ -245,7 +245,8 @@ function buildMetadata(request: HttpRequest, options: GatewayOptions): Metadata 
   const mark = chooseMark(request, options);
   const fields: HeaderField[] = mark === undefined ? [] : [{ name: intermediaryField, value: mark, flaw: undefined }];
   for (const [name, value] of request.headers) {
-    if (name === "authorization") fields.push({ name, value, flaw: undefined });
+    if (name === "authorization" || name === "user-agent" || name === "x-forwarded-for")
+      fields.push({ name, value, flaw: undefined });
     else if (name.startsWith(prefix)) fields.push({ name: name.slice(prefix.length), value, flaw: undefined });
   }
   return new Metadata(fields);
