@@ -4,6 +4,7 @@ import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
+import { applianceVersion, proxyField } from "../src/platform/base/index.ts";
 import { startBrowser } from "../test/console/page/browser.ts";
 import { callApi, putAll, ServedPage, toBase64 } from "../test/console/page/served-page.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
@@ -75,7 +76,7 @@ const views: readonly {
     file: "console-cluster.png",
     address: "/cluster",
     // What the doctor finds below depends on the machine that takes the screenshot.
-    height: 830,
+    height: 1010,
     show: async (page) => {
       await page.getByText("leader", { exact: true }).waitFor();
       const beganMs = performance.now();
@@ -99,6 +100,9 @@ try {
   for (const { file, address, scheme = "light", height = size.height, show } of views) {
     await page.emulateMedia({ colorScheme: scheme, reducedMotion: "reduce" });
     await page.setViewportSize({ width: size.width, height });
+    for (const name of ["web1", "web2"]) {
+      await fetch(`${endpoints[0]}/cluster`, { headers: { [proxyField]: `${name} ${applianceVersion}` } });
+    }
     await page.goto("about:blank");
     await page.goto(`${served.url}#${address}`);
     await show(page);

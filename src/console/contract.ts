@@ -4,6 +4,8 @@
 //   ../v3/...                     the API as JSON (docs/reference/json-gateway.md). For long streams use a websocket
 //                                 at the same path: browsers open only six other connections to a host.
 //   api/host                      GET   ConsoleHost
+//   api/health                    GET   ConsoleHealth; it uses no token, so polling keeps no login alive
+//   api/proxies                   GET   ConsoleProxies
 //   api/members                   GET   ConsoleMembers
 //   api/member/<id>/<path>        POST  like ../v3/<path>, but handled by this member: for maintenance/status,
 //                                       /defragment, /hashkv, /transfer-leadership (send it to the leader). <id> is
@@ -37,6 +39,7 @@ export interface ConsoleError {
 /** Queries that a host may not support. */
 export type ConsoleQuery =
   | "members"
+  | "proxies"
   | "doctor"
   | "certificates"
   | "backups"
@@ -61,6 +64,28 @@ export interface ConsoleHost {
    * supported.
    */
   readonly unanswered: Readonly<Partial<Record<ConsoleQuery, string>>>;
+}
+
+export interface ConsoleHealth {
+  /** In hex. Absent if the cluster does not report it without a login. */
+  readonly clusterId?: string | undefined;
+  /** A degraded cluster serves, but one of its members does not. */
+  readonly state: "healthy" | "degraded" | "unhealthy";
+}
+
+/** As printed by `etcdctl cluster proxies -w json`. */
+export interface ConsoleProxies<Time = string> {
+  readonly proxies: readonly {
+    readonly name: string;
+    readonly address: string | null;
+    readonly version: string | null;
+    readonly hostUser: string | null;
+    readonly isConnected: boolean;
+    readonly lastContact: Time | null;
+    readonly certificateEnd: Time | null;
+  }[];
+  /** The members that could not be asked for their proxies. */
+  readonly unreported: readonly string[];
 }
 
 export interface ConsoleMembers {
@@ -91,6 +116,8 @@ export type ConsoleHistogram = readonly (readonly [bound: number | null, count: 
 export interface ConsoleCounters {
   /** The time at which the counters were read, on the host's clock. */
   readonly atMs: number;
+  /** The release of the appliance that has counted them; absent for upstream etcd. */
+  readonly release?: string;
   /** Completed gRPC and JSON calls. */
   readonly requests: number;
   readonly latency: ConsoleHistogram;

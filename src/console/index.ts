@@ -1,3 +1,4 @@
+export { queryProxies } from "../admin/cluster/list-proxies.ts";
 export { fetchCounters } from "./backend/activity.ts";
 export { ClusterConsoleApi } from "./backend/cluster-api.ts";
 export {

@@ -1,14 +1,14 @@
 // The proxies of a cluster: those that members have heard from, and those that have a certificate of its CA.
 
 import { canonicalHost, stripPort } from "../../platform/address/index.ts";
-import { type ProxyContact, proxyContactsPath } from "../../platform/base/index.ts";
+import { type ListedMember, type ProxyContact, proxyContactsPath } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
 import { findHostUser } from "../../platform/tls/index.ts";
 import { CaFile } from "../certs/ca-file.ts";
 import type { Issued } from "../certs/ca-state.ts";
 import { readHostSettings } from "../certs/host-settings.ts";
 import { type CertPaths, locateCa } from "../certs/paths.ts";
 import { getPeerTls, queryPeer } from "../peer-queries.ts";
-import type { MemberReport } from "./cluster-access.ts";
 
 /** A running proxy has a stream at every member or polls it each second, and reconnects within a few seconds. */
 const connectedMs = 10_000;
@@ -36,20 +36,31 @@ interface ProxyList {
 
 /** Queries the peer ports, with the certificate of this machine's member. @throws {AdminError} */
 export async function listProxies(
-  members: readonly MemberReport[],
+  members: readonly ListedMember[],
   options: CertPaths & { readonly now: () => Date },
 ): Promise<ProxyList> {
   const host = await readHostSettings(options.settingsFile);
+  const issued = (await new CaFile(await locateCa(options)).read())?.issued ?? [];
+  return queryProxies(members, { settings: host?.settings, issued, now: options.now() });
+}
+
+export async function queryProxies(
+  members: readonly ListedMember[],
+  {
+    settings,
+    issued,
+    now,
+  }: { readonly settings: Settings | undefined; readonly issued: readonly Issued[]; readonly now: Date },
+): Promise<ProxyList> {
   const query = async (url: string): Promise<ProxyContact[]> => {
-    const { status, text } = await queryPeer(host && getPeerTls(host.settings), url, proxyContactsPath);
+    const { status, text } = await queryPeer(settings && getPeerTls(settings), url, proxyContactsPath);
     if (status !== 200) throw new Error(`status ${status}`);
     return JSON.parse(text) as ProxyContact[];
   };
   const reports = await Promise.all(members.map(({ peerUrls }) => Promise.any(peerUrls.map(query)).catch(() => {})));
-  const issued = (await new CaFile(await locateCa(options)).read())?.issued ?? [];
   const contacts = reports.flatMap((report) => report ?? []);
   return {
-    proxies: mergeProxies(contacts, { issued, now: options.now() }),
+    proxies: mergeProxies(contacts, { issued, now }),
     unreported: members.filter((_, at) => reports[at] === undefined).map(({ name }) => name),
   };
 }

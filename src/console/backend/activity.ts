@@ -1,5 +1,5 @@
 // The counters behind the cluster page's charts, from a member's /metrics.
-import { type Metrics, readMetrics } from "../../admin/server-metrics.ts";
+import { findRelease, type Metrics, readMetrics } from "../../admin/server-metrics.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
 import type { ConsoleCounters, ConsoleHistogram } from "../contract.ts";
 
@@ -17,8 +17,10 @@ export function toConsoleCounters(metrics: Metrics, atMs: number): ConsoleCounte
   let requests = 0;
   for (const [key, count] of metrics) if (key.startsWith("grpc_server_handled_total{")) requests += count;
   const durations = sumBuckets(metrics, "etcd_server_request_duration_seconds_bucket{");
+  const release = findRelease(metrics);
   return {
     atMs,
+    ...(release !== undefined && { release }),
     requests,
     // Older upstream members have only the gRPC histogram, and only with --metrics=extensive.
     latency: durations.length > 0 ? durations : sumBuckets(metrics, "grpc_server_handling_seconds_bucket{", '"unary"'),

@@ -14,8 +14,10 @@ import type {
   ConsoleCertificate,
   ConsoleCertificates,
   ConsoleFindings,
+  ConsoleHealth,
   ConsoleHost,
   ConsoleMembers,
+  ConsoleProxies,
   ConsoleWriters,
   ConsoleWritersRequest,
 } from "../contract.ts";
@@ -51,6 +53,7 @@ interface ClusterApiDeps {
   readonly now: () => Date;
   /** Lists the certificates that this machine's CA has issued or, without a CA, that of its member. */
   listLocalCertificates(): Promise<readonly CertificateFacts[]>;
+  listProxies(members: readonly etcdserverpb.Member[]): Promise<ConsoleProxies<Date>>;
 }
 
 const auditLogCommand = "etcdctl console --audit-log FILE";
@@ -82,6 +85,27 @@ export class ClusterConsoleApi implements ConsoleApi {
 
   members({ token }: Visitor): Promise<ConsoleMembers> {
     return this.#members.list(token);
+  }
+
+  async health(): Promise<ConsoleHealth> {
+    const { clientOptions } = this.#deps.connect;
+    const members = await this.#members.query(undefined).catch(() => undefined);
+    const voters = members?.filter(({ member }) => !member.isLearner).map(({ endpoints }) => endpoints);
+    const results = await Promise.all(
+      (voters ?? clientOptions.endpoints.map((endpoint) => [endpoint])).map((endpoints) =>
+        fetchPage({ ...clientOptions, endpoints }, { path: "/health", timeoutMs: statusTimeoutMs }).then(
+          ({ status }) => status === 200,
+          () => false,
+        ),
+      ),
+    );
+    const state = !results.includes(true) ? "unhealthy" : results.includes(false) ? "degraded" : "healthy";
+    return { clusterId: members?.find(({ status }) => status)?.status?.header?.clusterId.toString(16), state };
+  }
+
+  async proxies({ token }: Visitor): Promise<ConsoleProxies<Date>> {
+    await this.#authorizeLocalFiles(token);
+    return this.#deps.listProxies((await this.#members.query(token)).map(({ member }) => member));
   }
 
   async doctor({ token }: Visitor): Promise<ConsoleFindings> {
@@ -188,7 +212,7 @@ class Members {
   /** @throws {StatusError} if the member list cannot be fetched */
   async list(token: string | undefined): Promise<ConsoleMembers> {
     const { clientOptions } = this.#deps.connect;
-    const withCounters = (await this.#query(token)).map(async (queried) => ({
+    const withCounters = (await this.query(token)).map(async (queried) => ({
       ...queried,
       counters: queried.status && (await fetchCounters({ ...clientOptions, endpoints: queried.endpoints })),
     }));
@@ -197,16 +221,16 @@ class Members {
 
   /** The endpoints of a member; undefined if it is unknown or has not started. @throws {StatusError} */
   async endpointsOf(id: bigint, token: string | undefined): Promise<readonly string[] | undefined> {
-    const endpoints = (await this.#query(token)).find(({ member }) => member.id === id)?.endpoints;
+    const endpoints = (await this.query(token)).find(({ member }) => member.id === id)?.endpoints;
     return endpoints?.length === 0 ? undefined : endpoints;
   }
 
   /** One endpoint for each member that has any. @throws {StatusError} */
   async endpoints(token: string | undefined): Promise<readonly string[]> {
-    return (await this.#query(token)).flatMap(({ endpoints }) => endpoints.slice(0, 1));
+    return (await this.query(token)).flatMap(({ endpoints }) => endpoints.slice(0, 1));
   }
 
-  async #query(token: string | undefined): Promise<(EndpointStatus & QueriedMember)[]> {
+  async query(token: string | undefined): Promise<(EndpointStatus & QueriedMember)[]> {
     const { gateway, connect } = this.#deps;
     const { endpoints } = connect.clientOptions;
     const request = etcdserverpb.MemberListRequest.create();

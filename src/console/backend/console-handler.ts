@@ -13,8 +13,10 @@ import type {
   ConsoleBackups,
   ConsoleCertificates,
   ConsoleFindings,
+  ConsoleHealth,
   ConsoleHost,
   ConsoleMembers,
+  ConsoleProxies,
   ConsoleWriters,
   ConsoleWritersRequest,
 } from "../contract.ts";
@@ -34,6 +36,8 @@ export interface ConsoleApi {
   members?(visitor: Visitor): Promise<ConsoleMembers>;
   doctor?(visitor: Visitor): Promise<ConsoleFindings>;
   certificates?(visitor: Visitor): Promise<ConsoleCertificates>;
+  health?(): Promise<ConsoleHealth>;
+  proxies?(visitor: Visitor): Promise<ConsoleProxies<Date>>;
   backups?(visitor: Visitor): Promise<ConsoleBackups>;
   writers?(visitor: Visitor, request: ConsoleWritersRequest): Promise<ConsoleWriters>;
   /** The API as JSON, handled by this member. @throws {StatusError} if it cannot be reached */
@@ -87,6 +91,8 @@ async function route(api: ConsoleApi, name: string, request: HttpRequest): Promi
     host: ["GET", api.host],
     members: ["GET", api.members],
     certificates: ["GET", api.certificates],
+    health: ["GET", api.health],
+    proxies: ["GET", api.proxies],
     backups: ["GET", api.backups],
     doctor: ["POST", api.doctor],
     writers: ["POST", api.writers as QueryHandler | undefined],

@@ -1,6 +1,6 @@
 // The app shell: navigation, language, theme, login, connection status and notifications.
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { ConsoleHost } from "../contract.ts";
+import type { ConsoleHealth, ConsoleHost } from "../contract.ts";
 import { AccessView } from "./access/access-view.tsx";
 import { ChangesView } from "./changes/changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
@@ -11,7 +11,7 @@ import { quoted } from "./model/shell.ts";
 import { chinese } from "./texts/chinese.ts";
 import { english } from "./texts/english.ts";
 import { formatterFor } from "./texts/formatter.ts";
-import { type App, AppContext, type Notice, useApp, useStored } from "./ui/app.ts";
+import { type App, AppContext, type Notice, useApp, useLoad, useRefresh, useStored } from "./ui/app.ts";
 import { LoginDialog } from "./ui/login-dialog.tsx";
 import { formatRoute, type Route, useRoute, views } from "./ui/route.ts";
 import { Button, describeError } from "./ui/widgets.tsx";
@@ -200,7 +200,8 @@ function Header({ language, onLanguage, theme, onTheme, onLogOut }: HeaderProps)
         ))}
       </nav>
       <div class="settings">
-        {user !== undefined && <span class="user">{user}</span>}
+        <ClusterHealth />
+        {user === undefined ? <span class="faint nowrap">{t.noLogin}</span> : <span class="user">{user}</span>}
         {onLogOut !== undefined && (
           <Button kind="quiet" onClick={onLogOut}>
             {t.logOut}
@@ -223,6 +224,25 @@ function Header({ language, onLanguage, theme, onTheme, onLogOut }: HeaderProps)
         </select>
       </div>
     </header>
+  );
+}
+
+function ClusterHealth() {
+  const { gateway, t } = useApp();
+  const { value, error, reload } = useLoad(
+    (signal) => gateway.callHost<ConsoleHealth>("health", undefined, { signal }),
+    [],
+  );
+  useRefresh(reload, 10_000);
+  if (value === undefined) return null;
+  const state = error === undefined ? value.state : "unhealthy";
+  return (
+    <span class="health nowrap">
+      <span class="code faint" title={t.clusterId}>
+        {value.clusterId}
+      </span>{" "}
+      <span class={state === "healthy" ? "badge" : "badge bad"}>{t.healthStates[state]}</span>
+    </span>
   );
 }
 

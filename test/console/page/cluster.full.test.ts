@@ -101,3 +101,18 @@ test("the charts are drawn, and show a rate after the second sample", async () =
   await requests.locator("canvas").waitFor();
   await requests.locator("b", { hasText: /\d/ }).waitFor();
 });
+
+test("the header shows the cluster and its health, and the page the release and the proxies", async () => {
+  const { page, member } = shared;
+  await (await fetch(`http://${member.endpoint}/cluster`, { headers: { "etcd-proxy": "web1 1.0.7" } })).text();
+  await shared.open("/cluster");
+  await page
+    .getByRole("banner")
+    .getByText(/^[0-9a-f]+ healthy$/)
+    .waitFor();
+  await page.getByRole("row", { name: /appliance \d+\.\d+/ }).waitFor();
+  await page
+    .getByRole("region", { name: "Proxies" })
+    .getByRole("row", { name: /web1.*1\.0\.7/ })
+    .waitFor();
+});

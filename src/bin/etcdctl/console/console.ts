@@ -4,6 +4,7 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
 import { listCertificates } from "../../../admin/certs/show.ts";
+import { listProxies } from "../../../admin/cluster/list-proxies.ts";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
 import { ClusterConsoleApi } from "../../../console/index.ts";
 import { formatHostPort, isLoopback, urlHost } from "../../../platform/address/index.ts";
@@ -53,6 +54,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
     ...readLocalChecks(flags),
     auditLogs: flags.list("audit-log"),
     now: () => io.date(),
+    listProxies: (members) => listProxies(members, { ...readCertPaths(flags), now: () => io.date() }),
     listLocalCertificates: async () =>
       (await listCertificates({ ...readCertPaths(invocation.flags), now: invocation.io.date() })).map(
         ({ name, renewsItself: _, ...facts }) => ({ ...facts, holder: name }),

@@ -1,8 +1,8 @@
 // Cluster status and maintenance operations.
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { ConsoleMember, ConsoleMembers } from "../../contract.ts";
 import { type Action, ActionDialog } from "../ui/action-dialog.tsx";
-import { useApp, useLatest, useLoad } from "../ui/app.ts";
+import { useApp, useLoad, useRefresh } from "../ui/app.ts";
 import { Button, Failure, Note } from "../ui/widgets.tsx";
 import {
   type ActionContext,
@@ -17,19 +17,7 @@ import {
 } from "./actions.ts";
 import { AddMemberDialog } from "./add-member-dialog.tsx";
 import { Charts } from "./charts.tsx";
-import { Backups, Certificates, Findings } from "./reports.tsx";
-
-const refreshMs = 5000;
-
-function useRefresh(reload: () => void): void {
-  const latest = useLatest(reload);
-  useEffect(() => {
-    const timer = setInterval(() => {
-      if (!document.hidden) latest.current();
-    }, refreshMs);
-    return () => clearInterval(timer);
-  }, []);
-}
+import { Backups, Certificates, Findings, Proxies } from "./reports.tsx";
 
 export function ClusterView() {
   const { gateway, t, host } = useApp();
@@ -41,7 +29,7 @@ export function ClusterView() {
   const reload = () => {
     for (const loaded of [members, alarms]) if (loaded.error === undefined) loaded.reload();
   };
-  useRefresh(reload);
+  useRefresh(reload, 5_000);
   const list = [...(members.value?.members ?? [])].sort((a, b) =>
     memberName(a).localeCompare(memberName(b), undefined, { numeric: true }),
   );
@@ -89,6 +77,7 @@ export function ClusterView() {
       )}
       {alarms.value?.length === 0 && <p class="faint small">{t.noAlarms}</p>}
       {members.value !== undefined && <Charts latest={members.value} members={list} />}
+      <Proxies />
       <Findings />
       <div class="columns">
         <Certificates />
@@ -120,10 +109,11 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
     <tr>
       <th scope="row">
         {memberName(member)}
-        <small class="code">
+        <small class="code nowrap">
           {memberHex(id)}
-          <br />
-          {(clientUrls.length > 0 ? clientUrls : peerUrls).join(", ")}
+          {(clientUrls.length > 0 ? clientUrls : peerUrls).map((url) => (
+            <div key={url}>{url}</div>
+          ))}
         </small>
       </th>
       <td>
@@ -135,7 +125,10 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
           </small>
         ))}
       </td>
-      <td>{status?.version}</td>
+      <td class="nowrap">
+        {status?.version}
+        {member.counters?.release !== undefined && <small>{t.release(member.counters.release)}</small>}
+      </td>
       <td class="number">{status !== undefined && <StoreSize status={status} />}</td>
       <td class="number">{status !== undefined && format.number(BigInt(status.revision))}</td>
       <td class="number">{status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}</td>

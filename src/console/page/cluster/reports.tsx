@@ -1,10 +1,11 @@
-// What the page's host knows beyond the API: findings, certificates and backups.
+// What the page's host knows beyond the API: findings, proxies, certificates and backups.
 import type { ComponentChildren } from "preact";
 import type {
   ConsoleBackups,
   ConsoleCertificates,
   ConsoleFinding,
   ConsoleFindings,
+  ConsoleProxies,
   ConsoleQuery,
 } from "../../contract.ts";
 import { code, RejectedError } from "../model/gateway.ts";
@@ -103,6 +104,55 @@ export function Findings() {
           </ul>
         </details>
       )}
+    </Report>
+  );
+}
+
+const proxiesShown = 200;
+
+/** Those without a connection come first, as a fleet may have thousands. */
+export function Proxies() {
+  const { t, format } = useApp();
+  const loaded = useReport<ConsoleProxies>("proxies");
+  const { proxies = [], unreported = [] } = loaded.value ?? {};
+  const shown = [...proxies].sort((a, b) => Number(a.isConnected) - Number(b.isConnected)).slice(0, proxiesShown);
+  return (
+    <Report title={t.proxies} query="proxies" loaded={loaded}>
+      {loaded.value !== undefined && proxies.length === 0 && <p class="faint">{t.noProxies}</p>}
+      {proxies.length > 0 && (
+        <div class="scrolled">
+          <table class="nowrap">
+            <thead>
+              <tr>
+                <th>{t.proxy}</th>
+                <th>{t.state}</th>
+                <th>{t.version}</th>
+                <th>{t.hostUser}</th>
+                <th>{t.certificateUntil}</th>
+              </tr>
+            </thead>
+            <tbody>
+              {shown.map(({ name, address, isConnected, lastContact, version, hostUser, certificateEnd }) => (
+                <tr key={name}>
+                  <th scope="row">
+                    {name}
+                    <small class="code">{address}</small>
+                  </th>
+                  <td>
+                    <span class={isConnected ? "badge" : "badge bad"}>{isConnected ? t.proxyConnected : t.away}</span>
+                    {!isConnected && lastContact && <small>{format.ago(new Date(lastContact), new Date())}</small>}
+                  </td>
+                  <td>{version}</td>
+                  <td>{hostUser}</td>
+                  <td>{certificateEnd && format.time(new Date(certificateEnd))}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+      {proxies.length > shown.length && <p class="small faint">{t.moreProxies(format.number(proxies.length))}</p>}
+      {unreported.length > 0 && <p class="small faint">{t.proxiesUnreported(unreported.join(", "))}</p>}
     </Report>
   );
 }

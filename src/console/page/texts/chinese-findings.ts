@@ -148,7 +148,7 @@ const translations: Translations = {
   "database-near-quota": (p, format) => ({
     text: size(p, format),
     remedy:
-      "请运行 etcdctl compaction <revision> 和 etcdctl defrag，设置 --auto-compaction-retention，或增大 --quota-backend-bytes；etcdctl du 可显示空间的去向",
+      "请运行 etcdctl compaction <revision>（上游成员还需要 etcdctl defrag），设置 --auto-compaction-retention，或增大 --quota-backend-bytes；etcdctl du --history 可显示空间的去向",
   }),
   "database-fragmented": (p, format) => ({
     text: `${size(p, format)}，其中 ${format.bytes(p.freeBytes)} 为空闲空间`,
@@ -268,7 +268,7 @@ const translations: Translations = {
   "alarms-none": () => ({ text: "没有告警" }),
   "alarm-nospace": (p) => ({
     text: `${p.member === null ? "" : `${p.member} 的`}数据库已达到配额：集群不再接受写入`,
-    remedy: `请依次运行 etcdctl compaction --physical ${p.revision}、etcdctl defrag --cluster 和 etcdctl alarm disarm；如果告警再次出现，请删除键或增大 --quota-backend-bytes`,
+    remedy: `请依次运行 etcdctl compaction --physical ${p.revision}、etcdctl defrag --cluster（仅当有成员运行上游 etcd 时）和 etcdctl alarm disarm；如果告警再次出现，请删除键或增大 --quota-backend-bytes`,
   }),
   "alarm-corrupt": (p) => ({
     text: `已触发${p.member === null ? "" : `针对 ${p.member} 的`} CORRUPT 告警：集群不再接受写入`,

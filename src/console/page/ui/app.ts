@@ -81,3 +81,14 @@ export function useLatest<T>(value: T): { readonly current: T } {
   latest.current = value;
   return latest;
 }
+
+/** Reloads at this interval while the tab is visible. */
+export function useRefresh(reload: () => void, intervalMs: number): void {
+  const latest = useLatest(reload);
+  useEffect(() => {
+    const timer = setInterval(() => {
+      if (!document.hidden) latest.current();
+    }, intervalMs);
+    return () => clearInterval(timer);
+  }, []);
+}

@@ -9,14 +9,17 @@ import {
   type ConsoleCertificate,
   type ConsoleCertificates,
   type ConsoleFindings,
+  type ConsoleHealth,
   type ConsoleHost,
   type ConsoleMembers,
+  type ConsoleProxies,
   type ConsoleWriters,
   type ConsoleWritersRequest,
   fetchCounters,
   findBackupDirectory,
   findWriters,
   listBackups,
+  queryProxies,
   runDoctor,
   toConsoleCertificate,
   toConsoleMembers,
@@ -95,6 +98,20 @@ export class MemberConsoleApi implements ConsoleApi {
       }),
     );
     return toConsoleMembers(queried);
+  }
+
+  async health(): Promise<ConsoleHealth> {
+    const { alarms, clusterId, id, raft, status } = this.#deps.member;
+    const serves = raft.leader !== 0n && alarms.active().length === 0 && status.diskTrouble === undefined;
+    const isComplete = status.peers.every((peer) => peer.id === id || peer.isReachable);
+    return { clusterId: clusterId.toString(16), state: !serves ? "unhealthy" : isComplete ? "healthy" : "degraded" };
+  }
+
+  /** Requires the root role: the list reveals hosts and their users. */
+  async proxies(visitor: Visitor): Promise<ConsoleProxies<Date>> {
+    const { clock, member, settings } = this.#deps;
+    await this.#requireRoot(visitor);
+    return queryProxies(member.status.peers, { settings, issued: [], now: new Date(clock.wallMs()) });
   }
 
   /** Runs with the visitor's permissions. */
