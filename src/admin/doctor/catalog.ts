@@ -77,7 +77,7 @@ export const doctorCatalog = {
     severity: "warning",
     text: formatSize(p),
     remedy:
-      "run etcdctl compaction <revision> and etcdctl defrag, set --auto-compaction-retention, or raise --quota-backend-bytes; etcdctl du shows the usage by prefix",
+      "run etcdctl compaction <revision> (upstream members also need etcdctl defrag), set --auto-compaction-retention, or raise --quota-backend-bytes; etcdctl du --history shows the usage by prefix",
   }),
   "database-fragmented": (p: { sizeBytes: number; quotaBytes: number; freeBytes: number }) => ({
     severity: "note",

@@ -1,7 +1,7 @@
 // Lists the revisions of a key by watching it from the oldest revision that is not compacted.
 import { setTimeout as pause } from "node:timers/promises";
 import { type Client, WatchCanceled } from "../../client/core/index.ts";
-import type { CallOptions, KeyRange } from "../../client/light/index.ts";
+import { type CallOptions, type KeyRange, readInParts } from "../../client/light/index.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
 import type { Change } from "./writers.ts";
 
@@ -53,14 +53,39 @@ export async function findLastDelete({ client, options }: OpenClient, range: Key
   for (let startRevision = 1; ; ) {
     try {
       let last: number | undefined;
-      for await (const { revision } of watchChanges({ client, options }, { ...range, startRevision, noPut: true }, end))
-        last = revision;
+      for await (const { kv } of watchChanges({ client, options }, { ...range, startRevision, noPut: true }, end))
+        last = kv!.modRevision;
       return last;
     } catch (error) {
       const compacted = error instanceof WatchCanceled ? error.response.compactRevision : 0;
       if (compacted <= startRevision) throw error;
       startRevision = compacted;
     }
+  }
+}
+
+/**
+ * All stored revisions in the range, deletions included, in no particular order.
+ * @throws {WatchCanceled} if a compaction overtakes the scan
+ */
+export async function* scanRevisions(
+  { client, options }: OpenClient,
+  range: Parameters<typeof readInParts>[1]["range"],
+): AsyncGenerator<mvccpb.KeyValue> {
+  const { header } = await client.unary(Range, RangeRequest.create({ key: range.key, countOnly: true }), options);
+  const end = { revision: header?.revision ?? 0, last: undefined };
+  const watchFrom = (startRevision: number) => watchChanges({ client, options }, { ...range, startRevision }, end);
+  let hasBegun = false;
+  try {
+    for await (const { kv } of watchFrom(1)) {
+      hasBegun = true;
+      yield kv!;
+    }
+  } catch (error) {
+    const revision = error instanceof WatchCanceled ? error.response.compactRevision : 0;
+    if (revision === 0 || hasBegun) throw error;
+    for await (const { kvs } of readInParts(client, { range, revision, isKeysOnly: false }, options)) yield* kvs;
+    for await (const { kv } of watchFrom(revision + 1)) yield kv!;
   }
 }
 
@@ -74,7 +99,9 @@ interface End {
 type WatchedRange = Parameters<Client["watch"]>[0] & { readonly startRevision: number };
 
 function changesFrom(open: OpenClient, range: WatchedRange, end: End): Promise<KeyChange[]> {
-  return Array.fromAsync(watchChanges(open, range, end));
+  return Array.fromAsync(watchChanges(open, range, end), ({ type, kv }) =>
+    toKeyChange(kv!, type === mvccpb.EventType.DELETE ? "DELETE" : "PUT"),
+  );
 }
 
 /**
@@ -85,7 +112,7 @@ async function* watchChanges(
   { client, options }: OpenClient,
   range: WatchedRange,
   end: End,
-): AsyncGenerator<KeyChange> {
+): AsyncGenerator<mvccpb.Event> {
   const over = new AbortController();
   const signal = AbortSignal.any([over.signal, options.signal ?? over.signal]);
   const checkCluster = async (): Promise<never> => {
@@ -103,17 +130,14 @@ async function* watchChanges(
   }
 }
 
-async function* watchUntilEnd(client: Client, range: WatchedRange, end: End): AsyncGenerator<KeyChange> {
+async function* watchUntilEnd(client: Client, range: WatchedRange, end: End): AsyncGenerator<mvccpb.Event> {
   if ((end.last ?? end.revision) < range.startRevision) return;
   let quietResponses = 0;
   if (end.last === undefined) client.requestProgress();
   for await (const { events } of client.watch(range)) {
     quietResponses = events.length === 0 ? quietResponses + 1 : 0;
-    for (const { type, kv } of events) {
-      const change = toKeyChange(kv!, type === mvccpb.EventType.DELETE ? "DELETE" : "PUT");
-      if (change.revision <= end.revision) yield change;
-      if (change.revision >= (end.last ?? end.revision)) return;
-    }
+    yield* events.filter(({ kv }) => kv!.modRevision <= end.revision);
+    if ((events.at(-1)?.kv?.modRevision ?? 0) >= (end.last ?? end.revision)) return;
     if (end.last !== undefined) continue;
     if (quietResponses === 2) return;
     if (events.length > 0) continue;

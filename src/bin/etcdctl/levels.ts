@@ -9,7 +9,7 @@ import {
 } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, ProgressLine, unsupported } from "../../platform/cli/index.ts";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
-import { withConnection } from "./connection.ts";
+import { withClient, withConnection } from "./connection.ts";
 import { hexEscapes, type Output } from "./print.ts";
 
 export async function ls(invocation: CliInvocation): Promise<void> {
@@ -105,22 +105,27 @@ interface Usage {
 export async function du(invocation: CliInvocation): Promise<void> {
   const { levels, revision } = parseLevelOperands(invocation);
   const depth = invocation.flags.number("depth");
+  const hasHistory = invocation.flags.bool("history");
+  if (hasHistory && revision > 0) throw badArguments("--history counts all revisions, and accepts no --rev");
   if (depth === 0) throw badArguments("--depth must be at least 1");
-  await withConnection(invocation, async ({ caller, output, options }) => {
+  const count = async (output: Output, pairs: AsyncIterable<mvccpb.KeyValue>): Promise<void> => {
     const { format, text } = output;
     if (format !== "simple" && format !== "json") throw unsupported(format);
     const progress = new ProgressLine(invocation.io);
     const total: Usage = { name: levels.prefix, keys: 0, bytes: 0 };
     const print = makePrinter(output, invocation);
-    let usage: Usage | undefined;
-    const scan = { caller, options, prefix: levels.prefix, revision, isWithValues: true };
+    const usages = new Map<string, Usage>();
+    const flush = (): void => {
+      for (const id of [...usages.keys()].sort()) print(usages.get(id)!);
+      usages.clear();
+    };
     try {
-      for await (const { key, value } of scanKeys(scan)) {
-        const { name } = shownAt(key, levels, depth);
-        if (usage?.name.equals(name) !== true) {
-          if (usage !== undefined) print(usage);
-          usage = { name, keys: 0, bytes: 0 };
-        }
+      for await (const { key, value } of pairs) {
+        const id = shownAt(key, levels, depth).name.toString("latin1");
+        // Current keys arrive in order, so a prefix is complete when the next one begins.
+        if (!hasHistory && !usages.has(id)) flush();
+        const usage = usages.get(id) ?? { name: Buffer.from(id, "latin1"), keys: 0, bytes: 0 };
+        usages.set(id, usage);
         add(usage, key.length + value.length);
         add(total, key.length + value.length);
         progress.show(() => `${total.keys} keys, ${humanBytes(total.bytes)}`);
@@ -128,11 +133,18 @@ export async function du(invocation: CliInvocation): Promise<void> {
     } finally {
       progress.clear();
     }
-    if (usage !== undefined) print(usage);
+    flush();
     if (format === "json") text.line(`],"total":${usageJson(total)},"changed":false}`);
     else text.line(usageLine(total, "total"));
     text.flush();
-  });
+  };
+  const { prefix } = levels;
+  if (!hasHistory)
+    return withConnection(invocation, (open) =>
+      count(open.output, scanKeys({ ...open, prefix, revision, isWithValues: true })),
+    );
+  const { scanRevisions } = await import("../../admin/history/key-history.ts");
+  await withClient(invocation, (open) => count(open.output, scanRevisions(open, prefixRange(prefix))));
 }
 
 function add(usage: Usage, bytes: number): void {

@@ -82,7 +82,7 @@ export const memberConditionCatalog = {
   "alarm-nospace": (p: AlarmParams & { revision: number }) => ({
     severity: "problem",
     text: `the database${p.member === null ? "" : ` of ${p.member}`} has reached its quota: the cluster rejects writes`,
-    remedy: `run etcdctl compaction --physical ${p.revision}, then etcdctl defrag --cluster, then etcdctl alarm disarm; if the alarm returns, delete keys or raise --quota-backend-bytes`,
+    remedy: `run etcdctl compaction --physical ${p.revision}, then etcdctl defrag --cluster if any member runs upstream etcd, then etcdctl alarm disarm; if the alarm returns, delete keys or raise --quota-backend-bytes`,
   }),
   "alarm-corrupt": (p: AlarmParams & { unchecked?: readonly string[] }) => ({
     severity: "problem",

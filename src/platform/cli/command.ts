@@ -15,6 +15,8 @@ export interface Command {
   /** Flags that all subcommands inherit. */
   readonly sharedFlags?: readonly Flag[];
   readonly commands?: readonly Command[];
+  /** The heading under which its parent's help lists it, in one line. Either all siblings have one, or none. */
+  readonly group?: string;
   /** Words that completion offers as operands. */
   readonly choices?: readonly string[];
   /** Not shown by help and completion. */

@@ -18,7 +18,7 @@ export function usageText(program: Program, path: readonly Command[]): string {
     section("USAGE", `\t${commandPath(path)}${operands} [flags]\n`),
     isRoot ? section("VERSION", `\t${program.version}\n`) : "",
     listed.length > 0 ? section("API VERSION", `\t${program.apiVersion}\n`) : "",
-    listed.length > 0 ? `\n${section("COMMANDS", listed.map(formatLine).join(""))}` : "",
+    listed.length > 0 ? `\n${formatGroups(command) || section("COMMANDS", listed.map(formatLine).join(""))}` : "",
     command.long === undefined ? "" : section("DESCRIPTION", indented(command.long)),
     section("OPTIONS", flagLines(own)),
     inherited.length > 0 ? section("GLOBAL OPTIONS", flagLines(inherited)) : "",
@@ -58,6 +58,19 @@ function visibleBelow(command: Command, before = ""): Listed[] {
       const itself = below.load === undefined ? [] : [{ name, command: below }];
       return [...itself, ...visibleBelow(below, `${name} `)];
     });
+}
+
+/** Keeps the order of the table, and names the subcommands below their parent. Empty without groups. */
+function formatGroups({ commands = [] }: Command): string {
+  const format = (command: Command): string => {
+    const below = (command.commands ?? []).filter(({ hidden }) => !hidden).map(({ name }) => name);
+    return `  ${command.name.padEnd(13)}${command.short}\n${below.length === 0 ? "" : `${" ".repeat(17)}${below.join(", ")}\n`}`;
+  };
+  const groups = Map.groupBy(
+    commands.filter(({ group, hidden }) => group && !hidden),
+    ({ group }) => group!,
+  );
+  return [...groups].map(([title, some]) => section(title, some.map(format).join(""))).join("\n");
 }
 
 function formatLine({ name, command }: Listed): string {

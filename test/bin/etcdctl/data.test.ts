@@ -201,6 +201,12 @@ for (const kind of servers) {
       await say(endpoint, ["du", "z:", "--separator=:", "-w=json"]),
       '{"prefixes":[{"name":"z:0:","keys":35,"bytes":240},{"name":"z:1:","keys":35,"bytes":240}],"total":{"name":"z:","keys":70,"bytes":480},"changed":false}\n',
     );
+    for (const key of ["h/b/1", "h/b/1", "h/a/1", "h/a/2"]) await say(endpoint, ["put", key, "12345"]);
+    const { revision } = JSON.parse(await say(endpoint, ["del", "h/a/", "--prefix", "-w=json"])).header;
+    assert.equal(await say(endpoint, ["du", "h/", "--history"]), "30 B\t4\th/a/\n20 B\t2\th/b/\n50 B\t6\ttotal\n");
+    await say(endpoint, ["compaction", String(revision - 2)]);
+    await say(endpoint, ["put", "elsewhere", "1"]);
+    assert.equal(await say(endpoint, ["du", "h/", "--history"]), "30 B\t4\th/a/\n10 B\t1\th/b/\n40 B\t5\ttotal\n");
     const text = JSON.parse(utf8(await say(endpoint, ["get", "/g/h", "--text-json"])));
     assert.equal(text.kvs[0].key, "/g/h");
     assert.equal(text.kvs[0].value, "<é>");

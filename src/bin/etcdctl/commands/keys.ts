@@ -123,13 +123,14 @@ export const du: Command = {
   name: "du",
   operands: "[options] [prefix]",
   short: "Counts bytes and keys by prefix",
-  long: `Counts the bytes of keys and their current values, without history and without the backend's overhead.
-Reads every value.
+  long: `Counts the bytes of keys and their current values, without the backend's overhead. Reads every value.
+With --history, each revision that is not compacted counts as a key, which shows what fills the database.
 `,
   flags: [
     separator,
     revision,
     { name: "depth", kind: "uint", initial: "1", help: "Levels to list separately; deeper keys are added to them" },
+    { name: "history", kind: "bool", help: "Also count earlier revisions and deleted keys" },
   ],
   load: async () => (await import("../levels.ts")).du,
 };

@@ -34,6 +34,9 @@ const tokenBytes = 6;
 const certificatesLater =
   "No certificates were created. When the settings are in place, run etcdctl certs init and etcdctl certs issue member";
 
+const noRetention =
+  "the history grows until it reaches the quota: set ETCD_AUTO_COMPACTION_RETENTION=24h on all members, unless a client compacts it, as Kubernetes does";
+
 interface Setup {
   readonly plan: Plan;
   readonly isInteractive: boolean;
@@ -115,7 +118,9 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
   const config = await old.replace(conf);
   if (old.isSetUp) await checkMayReplace(invocation, setup);
   const notes = describeLostSettings(old.values, parseConf(Buffer.from(conf)));
-  const noteLines = notes.map((note) => `Note: ${note}`);
+  const origins = (await config.resolve()).resolution?.provenance;
+  const isUncompacted = plan.kind !== "proxy" && /^0?$/.test(origins?.autoCompactionRetention.given ?? "");
+  const noteLines = [...notes, ...(isUncompacted ? [noRetention] : [])].map((note) => `Note: ${note}`);
   if (isDryRun) {
     for (const line of [`Would write ${file}: ${what}`, ...noteLines]) reporter.info(line);
     return finish(true, { file, notes, next: [] });
