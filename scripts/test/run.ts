@@ -17,7 +17,7 @@ const filesOf = (...tiers: Tier[]): string[] => findTestFiles(root).filter((path
 const lint = (): Promise<boolean> => succeeds(process.execPath, ["scripts/run.mjs", "lint"]);
 
 /** Builds the packages and a Debian root in the background. @returns the step that tests them under systemd */
-function preparePackages(cache: string, scope: "smoke" | "all" | "ansible" | "layouts"): () => Promise<boolean> {
+function preparePackages(cache: string, scope: "smoke" | "all" | "ansible" | "extended"): () => Promise<boolean> {
   const script = join(root, "scripts/test-appliance");
   const flags = ["--cache", cache, ...(scope === "all" ? [] : [`--${scope}`])];
   const prepared = startInBackground(script, [...flags, "--prepare"]);
@@ -61,7 +61,7 @@ async function full(steps: Steps): Promise<void> {
   await steps.run(`tests with ${seed}`, () => runFiles(filesOf("quick", "gate", "full")));
   await steps.run("mixed versions", () => succeeds(process.execPath, ["scripts/mixed-versions.ts"]));
   await steps.run("packages under systemd (all)", testPackages);
-  await steps.run("other layouts of the settings", () => preparePackages(cache.path, "layouts")());
+  await steps.run("other layouts, and the guides", () => preparePackages(cache.path, "extended")());
   await steps.run("Ansible role", () => preparePackages(cache.path, "ansible")());
   await steps.run("mutants in the simulator", mutants);
   await steps.run("README on a new machine", () => succeeds(join(root, "scripts/test-new-machine"), []));

@@ -23,3 +23,14 @@ test("the reference has added metrics with their labels, and leaves out upstream
     assert.ok(!text.includes(known), known);
   }
 });
+
+test("the manual has a remedy for each code of doctor", () => {
+  const guide = readFileSync(new URL("../../docs/how-to/diagnose.md", import.meta.url), "utf8");
+  const rows = pages["findings.md"].split("## etcd --check-config")[0]!.matchAll(/^\| (`.+?`) \| (?!fine)/gm);
+  const codes = [...rows].map(([, code]) => code!);
+  assert.ok(codes.length > 40);
+  assert.deepEqual(
+    codes.filter((code) => !guide.includes(code)),
+    [],
+  );
+});
