@@ -8,7 +8,7 @@
 //   ETCD_DETAILS                             with --readable-journal, that line; MESSAGE is then a sentence
 
 import { escapeControls, type LogFields, type LogValue, redactCredentials } from "../base/index.ts";
-import { formatJournalText, noticeEvents } from "./journal-text.ts";
+import { formatJournalText, noticeEvents, repeatedEvent } from "./journal-text.ts";
 import type { LineLevel } from "./log-line.ts";
 
 /** SYSLOG_IDENTIFIER of the appliance's entries, for `journalctl -t etcd`. */
@@ -89,6 +89,7 @@ export function journalEntry(
     const sentence = formatJournalText(msg, fields ?? {}, context?.listNames?.() ?? new Map());
     text = `MESSAGE=${oneLine(sentence, sentenceCharsMax)}\nETCD_DETAILS=${oneLine(line, messageCharsMax)}\n`;
     if (level === "info" && noticeEvents.has(msg)) values.set("PRIORITY", "5");
+    if (msg === repeatedEvent) values.set("PRIORITY", String(priorities.info));
   }
   for (const [name, value] of values) {
     text += `${name}=${escapeControls(oneLine(redactCredentials(value), valueCharsMax))}\n`;

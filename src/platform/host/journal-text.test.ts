@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { journalEntry } from "./journal-entry.ts";
-import { eventSentences, formatJournalText, noticeEvents } from "./journal-text.ts";
+import { eventSentences, formatJournalText, noticeEvents, repeatedEvent } from "./journal-text.ts";
 
 const id = "91bc3c398fb3c146";
 const names = new Map([[id, "m2"]]);
@@ -36,7 +36,7 @@ test("every event in the tables is logged somewhere", () => {
   );
   const source = files.map((path) => readFileSync(path, "utf8")).join();
   assert.deepEqual(
-    [...noticeEvents, ...eventSentences.keys()].filter((event) => !source.includes(`"${event}"`)),
+    [repeatedEvent, ...noticeEvents, ...eventSentences.keys()].filter((event) => !source.includes(`"${event}"`)),
     [],
   );
 });

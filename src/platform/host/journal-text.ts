@@ -27,6 +27,9 @@ export const noticeEvents: ReadonlySet<string> = new Set([
   "the member's data is intact",
 ]);
 
+/** One lost member causes this warning for each of four streams, so it gets the priority `info`. */
+export const repeatedEvent = "lost TCP streaming connection with remote peer";
+
 /** Sentences for the events whose own text is upstream's. `{key}` is the value of a field. */
 export const eventSentences: ReadonlyMap<string, string> = new Map([
   ["elected leader", "{leader} is the leader in term {term}"],
