@@ -58,6 +58,8 @@ test("the cluster ends as init --tls would have made it, and plain clients work 
       });
       assert.ok(exit === 0 || exit === "SIGKILL", stdout + stderr);
       if (exit === 0) return t.diagnostic(`${readFileSync(changes, "utf8").split("\n").length - 1} interruptions`);
+      // No member reads the files that wait for another machine.
+      if (/(\.join is written|(m2|m3|p1) has a certificate for.*)\n$/.test(readFileSync(changes, "utf8"))) continue;
       // A member is ready only after it has committed an entry through a quorum.
       for (const host of site.members) await restart(host, { kills: true });
       await proxied.goesOn();
