@@ -1,5 +1,5 @@
-// `npm run build [-- --out <dir>] [-- --commit <label>]`: programs that run from any directory without npm, as packages
-// install them. They report the commit of the tree, unless --commit gives another label.
+// `npm run build -- [--out <dir>] [--commit <label>] [--source-maps <dir>]`: programs that run from any directory
+// without npm, as packages install them. They report the commit of the tree, unless --commit gives another label.
 //
 //   dist/bin/etcd                      execs the program (same process id): build/launcher.ts
 //   dist/lib/etcd/node                 the Node that this was built and tested with
@@ -25,6 +25,7 @@ import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
 import { bundleConsolePage } from "./build/console-page.mjs";
 import { crcLibraryInside } from "./build/crc-library.ts";
 import { launcher } from "./build/launcher.ts";
+import { moveSourceMaps } from "./build/source-maps.ts";
 import { threadCodeFiles } from "./build/threads.mjs";
 import { throughLauncher, warmUp, warmUpMember } from "./build/warm-up.ts";
 
@@ -167,6 +168,8 @@ export interface BuildOptions {
   readonly entryPoints: Readonly<Record<string, string>>;
   /** What the programs report as their commit. @default that of the tree */
   readonly commit?: string | undefined;
+  /** Receives the source maps. @default none are made */
+  readonly mapsDir?: string | undefined;
 }
 
 /**
@@ -181,7 +184,7 @@ export async function buildPrograms(options: BuildOptions): Promise<string[]> {
   const bin = join(staging, "bin");
   await mkdir(lib, { recursive: true });
   await mkdir(bin);
-  const { entryPoints, commit = formatCommit(findCommit(root)) } = options;
+  const { entryPoints, mapsDir, commit = formatCommit(findCommit(root)) } = options;
   const threads: Metafile[] = [];
   const ownCommit = commitInside(commit);
   const plugins = [
@@ -192,9 +195,10 @@ export async function buildPrograms(options: BuildOptions): Promise<string[]> {
     ownCommit,
   ];
   const metafiles = [
-    ...(await bundlePrograms({ root, entryPoints, outDir: lib, plugins })),
+    ...(await bundlePrograms({ root, entryPoints, outDir: lib, plugins, hasSourceMaps: mapsDir !== undefined })),
     await bundleConsolePage(join(lib, "console")),
   ];
+  if (mapsDir !== undefined) await moveSourceMaps({ root, from: lib, to: mapsDir });
   await placeNativeParts(lib);
   const bundled = findBundledPackages([...metafiles, ...threads]);
   await writeLicenses(lib, [...bundled, "node_modules/sd-notify", `node_modules/node-linux-${process.arch}`]);
@@ -219,21 +223,25 @@ export async function buildPrograms(options: BuildOptions): Promise<string[]> {
 /** Builds all programs of this repository. @returns their names, and the result of `buildPrograms` */
 export async function buildFromSource(
   outDir: string,
-  commit?: string,
+  options: Pick<BuildOptions, "commit" | "mapsDir"> = {},
 ): Promise<{ names: string[]; bundled: string[] }> {
   const sources = programs.map((name) => [name, join(root, "src", "bin", `${name}.ts`)] as const);
   const entryPoints = Object.fromEntries(sources.filter(([, source]) => existsSync(source)));
   if (entryPoints.etcd === undefined) throw new Error("Cannot build: src/bin/etcd.ts is missing");
-  const bundled = await buildPrograms({ outDir, entryPoints, commit });
+  const bundled = await buildPrograms({ ...options, outDir, entryPoints });
   await warmUpMember(throughLauncher(join(resolve(outDir), "bin", "etcd")));
   return { names: Object.keys(entryPoints), bundled };
 }
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
-    options: { out: { type: "string", default: join(root, "dist") }, commit: { type: "string" } },
+    options: {
+      out: { type: "string", default: join(root, "dist") },
+      commit: { type: "string" },
+      "source-maps": { type: "string" },
+    },
   });
-  const { names } = await buildFromSource(values.out, values.commit);
+  const { names } = await buildFromSource(values.out, { commit: values.commit, mapsDir: values["source-maps"] });
   const built = names.map((name) => relative(root, join(values.out, "bin", name)));
   console.log(`built ${built.join(", ")}`);
 }

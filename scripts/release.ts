@@ -1,9 +1,10 @@
 // `npm run release [-- --out <dir>]`: creates dist/release/<version> with the deb, rpm, tarball and image of each
-// architecture, the npm package, an SBOM and SHA256SUMS. See "Releases" in CONTRIBUTING.md.
+// architecture, the npm package, source maps, an SBOM and SHA256SUMS. See "Releases" in CONTRIBUTING.md.
 import { readFile, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { formatCommit } from "./build/commit.mjs";
+import { packSourceMaps } from "./build/source-maps.ts";
 import { buildFromSource } from "./build.ts";
 import { buildImage } from "./image/build-image.ts";
 import { buildPackage, packageFormats } from "./package/build-package.ts";
@@ -79,7 +80,9 @@ async function main(): Promise<void> {
   await writeRelease({ root, target }, async (staging) => {
     console.log(`releasing ${version}, commit ${formatCommit(commit)}, maintainer ${maintainer}`);
     const dist = join(staging.work, "programs");
-    const { bundled } = await buildFromSource(dist, formatCommit(commit));
+    const mapsDir = join(staging.work, `etcd-appliance-${version}-source-maps`);
+    const { bundled } = await buildFromSource(dist, { commit: formatCommit(commit), mapsDir });
+    await writeFile(join(staging.outDir, `${basename(mapsDir)}.tar.gz`), packSourceMaps(mapsDir, commit.epoch));
     // Fails early if the output is inside the tree and not ignored.
     checkUnchanged();
     const build = { ...staging, dist, bundled: bundled.map(bundledComponent), epoch: commit.epoch };

@@ -111,6 +111,9 @@ switch (task) {
   case "release":
     step(node, ["scripts/release.ts", ...args]);
     break;
+  case "map-stack":
+    foreground(node, [join(root, "scripts/map-stack.ts"), ...args]);
+    break;
   case "bench":
     step(node, ["scripts/build.ts"]);
     step(node, ["bench/run.ts", ...args]);
@@ -151,6 +154,6 @@ switch (task) {
     break;
   default:
     fail(
-      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, bench, fuzz, overload, robustness, soak, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
+      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, map-stack, bench, fuzz, overload, robustness, soak, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
     );
 }

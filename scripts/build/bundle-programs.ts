@@ -13,6 +13,8 @@ export interface ProgramsOptions {
   readonly entryPoints: Readonly<Record<string, string>>;
   readonly outDir: string;
   readonly plugins: readonly Plugin[];
+  /** Adds `<file>.map` beside each file, whose code stays the same. */
+  readonly hasSourceMaps?: boolean;
 }
 
 /** Names of their files to names of packages, or to a module of this project. */
@@ -46,7 +48,7 @@ const withoutSideEffects: Plugin = {
 
 /** Writes `<name><extension>` for each entry. */
 export async function bundleFiles(
-  { root, entryPoints, outDir, plugins }: ProgramsOptions,
+  { root, entryPoints, outDir, plugins, hasSourceMaps = false }: ProgramsOptions,
   extension = ".cjs",
 ): Promise<Metafile> {
   const { metafile } = await bundle({
@@ -67,6 +69,8 @@ export async function bundleFiles(
     minifyWhitespace: true,
     minifySyntax: true,
     lineLimit: 200,
+    sourcemap: hasSourceMaps && "external",
+    sourcesContent: false,
     plugins: [...plugins, apart, lazyBuiltins, withoutSideEffects],
     metafile: true,
     logLevel: "warning",
