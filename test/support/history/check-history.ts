@@ -30,7 +30,7 @@ export function checkHistory(history: ClusterHistory): readonly Violation[] {
   const { start = emptyKeySpace, revisions } = history;
   for (const [place, { revision }] of revisions.entries()) {
     const want = start.revision + 1 + place;
-    if (revision === want) continue;
+    if (revision === want || history.isPartial) continue;
     const detail = `revision ${revision} found; expected ${want}`;
     return [{ rule: "revisions are without gaps", detail }];
   }
@@ -61,6 +61,12 @@ function replay(history: ClusterHistory, { seen, violations }: Findings) {
   const keys = new KeySpace(start);
   checkReads(keys, { readers, violations });
   for (const record of revisions) {
+    if (history.isPartial && record.changes.length === 0) {
+      keys.skipTo(record.revision);
+      checkReads(keys, { readers, violations });
+      continue;
+    }
+    keys.skipTo(record.revision - 1);
     const writer = answered.get(record.revision);
     const leases = writer === undefined ? suspectedLeases(suspects.of(record, keys)) : leasesOf(writer);
     if (writer !== undefined) checkWrite(writer, { record, before: keys, violations });

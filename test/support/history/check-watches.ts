@@ -15,12 +15,14 @@ export function checkWatches({ watches, revisions }: ClusterHistory, violations:
 
 function compare(watch: WatchRecord, revisions: readonly RevisionRecord[]): string | undefined {
   const { events, startRevision, lastRevision } = watch;
-  const first = revisions[0]?.revision ?? 0;
+  const covered = revisions.filter(({ revision }) => revision >= startRevision && revision <= lastRevision);
+  if (startRevision <= lastRevision) {
+    if (covered[0]?.revision !== startRevision) return `there is no revision ${startRevision}`;
+    if (covered.at(-1)!.revision !== lastRevision) return `there is no revision ${lastRevision}`;
+  }
   let next = 0;
-  for (let revision = startRevision; revision <= lastRevision; revision++) {
-    const record = revisions[revision - first];
-    if (record === undefined) return `there is no revision ${revision}`;
-    for (const change of record.changes) {
+  for (const { revision, changes } of covered) {
+    for (const change of changes) {
       if (!isInRange(change.key, watch)) continue;
       const event = events[next++];
       const isSame = event?.revision === revision && event.key === change.key && event.value === change.value;

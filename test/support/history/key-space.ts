@@ -68,6 +68,11 @@ export class KeySpace {
     return { changes, succeeded, deleted: draft.deleted, pairs: draft.found };
   }
 
+  /** Passes over revisions that changed none of these keys. */
+  skipTo(revision: number): void {
+    this.#revision = revision;
+  }
+
   /** Applies the next revision. `leaseOf` names the lease of each put, in order. */
   advance(changes: readonly Change[], leaseOf: (change: Change) => bigint): void {
     this.#revision++;

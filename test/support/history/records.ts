@@ -138,6 +138,10 @@ export interface ClusterHistory {
    * store). Operations and watches are compared with it.
    */
   readonly revisions: readonly RevisionRecord[];
+  /**
+   * `revisions` has only those that the clients saw. The missing ones, and those without changes, belong to other keys.
+   */
+  readonly isPartial?: boolean;
   readonly watches: readonly WatchRecord[];
   /** A lease may expire earlier than its client expects: by this share of its time, plus this long. */
   readonly leaseTolerance?: { readonly share: number; readonly ms: number };
