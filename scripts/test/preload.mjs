@@ -24,8 +24,10 @@ function cpuMs() {
 // Programs that a test starts load this file too if they are given its options.
 if (file.endsWith(".test.ts")) {
   // Also for sources that the test starts: stripping their types takes longer than most of them run.
-  process.env.NODE_COMPILE_CACHE = compileCache;
-  enableCompileCache(compileCache);
+  if (compileCache !== undefined) {
+    process.env.NODE_COMPILE_CACHE = compileCache;
+    enableCompileCache(compileCache);
+  }
   process.on("exit", () => {
     const cost = { file: relative(root, file), ms: performance.now(), cpuMs: cpuMs() };
     appendFileSync(costs, `${JSON.stringify(cost)}\n`);

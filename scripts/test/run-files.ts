@@ -7,7 +7,7 @@ import { pipeline } from "node:stream/promises";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
 import { buildForTests } from "./test-build.ts";
-import { type Batch, schedule } from "./weight.ts";
+import { type Batch, needsBuild, schedule } from "./weight.ts";
 
 const root = join(import.meta.dirname, "../..");
 const compileCache = join(root, "node_modules/.cache/test-bytecode");
@@ -15,6 +15,8 @@ const compileCache = join(root, "node_modules/.cache/test-bytecode");
 /** A file that hangs fails. The longest takes about ten minutes. */
 const timeoutMs = 15 * 60_000;
 const slowestShown = 15;
+/** For fewer files, compiling all sources in advance takes longer than it saves. */
+const precompiledFilesMin = 10;
 
 const nodeFlags = [
   // All cores are busy, so parallel garbage collection would only add work.
@@ -34,6 +36,8 @@ interface RunOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** Flags of Node's test runner, such as `--test-name-pattern=lease`. */
   readonly flags?: readonly string[];
+  /** Patterns of the sources whose coverage is printed. @default none */
+  readonly covered?: readonly string[];
 }
 
 function printCosts(costsFile: string): void {
@@ -57,6 +61,9 @@ async function runBatch({ files, concurrency }: Batch, options: Required<RunOpti
     concurrency,
     timeout: timeoutMs,
     env: options.env,
+    coverage: options.covered.length > 0,
+    coverageIncludeGlobs: [...options.covered],
+    coverageExcludeGlobs: ["**/*.test.ts", "**/testing/**"],
     execArgv: [...nodeFlags, preload, `--test-timeout=${timeoutMs}`, ...options.flags],
   })
     // The report has the causes only at its end, which an interrupted run does not reach.
@@ -71,25 +78,33 @@ async function runBatch({ files, concurrency }: Batch, options: Required<RunOpti
 }
 
 /** Runs all batches, also after a failure. @returns whether every test passed */
-export async function runFiles(files: readonly string[], { env = {}, flags = [] }: RunOptions = {}): Promise<boolean> {
+export async function runFiles(files: readonly string[], options: RunOptions = {}): Promise<boolean> {
+  const { env = {}, flags = [], covered = [] } = options;
+  const hasCoverage = covered.length > 0;
   using scratch = mkdtempDisposableSync(join(tmpdir(), "etcd-tests-"));
   const costs = join(scratch.path, "costs");
   const testEnv = {
     ...process.env,
     ...env,
-    APPLIANCE_TEST_BUILD: buildForTests(root),
-    TEST_COMPILE_CACHE: compileCache,
+    ...(needsBuild(root, files) && { APPLIANCE_TEST_BUILD: buildForTests(root) }),
+    // Cached bytecode has no counters for blocks.
+    TEST_COMPILE_CACHE: hasCoverage ? undefined : compileCache,
     TEST_COSTS: costs,
   };
-  spawnSync(process.execPath, [...nodeFlags, join(import.meta.dirname, "fill-compile-cache.mjs"), ...files], {
-    cwd: root,
-    env: { ...process.env, NODE_COMPILE_CACHE: compileCache },
-    stdio: "inherit",
-  });
+  if (!hasCoverage && files.length >= precompiledFilesMin) {
+    spawnSync(process.execPath, [...nodeFlags, join(import.meta.dirname, "fill-compile-cache.mjs"), ...files], {
+      cwd: root,
+      env: { ...process.env, NODE_COMPILE_CACHE: compileCache },
+      stdio: "inherit",
+    });
+  }
+  const cores = availableParallelism();
+  // Node reports the coverage of each batch separately.
+  const batches = hasCoverage ? [{ name: "with coverage", files, concurrency: cores }] : schedule(root, files, cores);
   let isPassed = true;
-  for (const batch of schedule(root, files, availableParallelism())) {
+  for (const batch of batches) {
     console.log(`\n-- ${batch.files.length} test files, ${batch.name} --`);
-    if (!(await runBatch(batch, { env: testEnv, flags }))) isPassed = false;
+    if (!(await runBatch(batch, { env: testEnv, flags, covered }))) isPassed = false;
   }
   printCosts(costs);
   return isPassed;

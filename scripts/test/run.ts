@@ -1,13 +1,14 @@
-// `run.ts quick|gate|full` runs a tier, and `run.ts files [--test-... flag] <pattern>...` some test files. See
-// CONTRIBUTING.md.
+// `run.ts quick|gate|full` runs a tier, and `run.ts files [--watch] [--coverage[=pattern]] [flag of Node] <pattern>...`
+// some test files. See CONTRIBUTING.md.
 import { randomInt } from "node:crypto";
 import { globSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { baseCommit, suitesWithChangedInputs } from "./changed-inputs.ts";
 import { runFiles } from "./run-files.ts";
 import { Steps, startInBackground, succeeds } from "./steps.ts";
 import { findTestFiles, type Tier, tierOf } from "./tiers.ts";
+import { runOnChanges } from "./watch.ts";
 
 const root = join(import.meta.dirname, "../..");
 const packageSuite = "test/appliance";
@@ -68,6 +69,12 @@ async function full(steps: Steps): Promise<void> {
   await steps.run("timing tests", () => runFiles(filesOf("timing")));
 }
 
+/** Without a pattern, a unit test covers its directory, and any other test all sources. */
+function findCoveredPatterns(flag: string, files: readonly string[]): string[] {
+  if (flag !== "--coverage") return /^--coverage=(.+)/.exec(flag)?.slice(1) ?? [];
+  return [...new Set(files.map((path) => `${path.startsWith("src/") ? dirname(path) : "src"}/**`))];
+}
+
 async function runSome(args: readonly string[]): Promise<boolean> {
   const flags = args.filter((arg) => arg.startsWith("--"));
   const files = new Set<string>();
@@ -79,7 +86,13 @@ async function runSome(args: readonly string[]): Promise<boolean> {
     }
     for (const path of matches.sort()) files.add(relative(root, resolve(root, path)));
   }
-  return runFiles(files.size > 0 ? [...files] : filesOf("quick"), { flags });
+  const selected = files.size > 0 ? [...files] : filesOf("quick");
+  const options = {
+    flags: flags.filter((flag) => !/^--(watch|coverage(=.+)?)$/.test(flag)),
+    covered: flags.flatMap((flag) => findCoveredPatterns(flag, selected)),
+  };
+  const run = () => runFiles(selected, options);
+  return flags.includes("--watch") ? runOnChanges(root, run) : run();
 }
 
 async function main([mode, ...args]: readonly string[]): Promise<boolean> {

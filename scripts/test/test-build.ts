@@ -14,11 +14,18 @@ const buildInputs = [
   "node_modules/.installed-lock-sha256",
 ];
 
+const isBuilt = (name: string): boolean => name !== "testing" && !name.endsWith(".test.ts");
+
 /** When a file or directory, or anything in it, was last changed. */
 function changedMs(path: string): number {
   const stats = statSync(path);
   if (!stats.isDirectory()) return stats.mtimeMs;
-  return Math.max(stats.mtimeMs, ...readdirSync(path).map((name) => changedMs(join(path, name))));
+  return Math.max(
+    stats.mtimeMs,
+    ...readdirSync(path)
+      .filter(isBuilt)
+      .map((name) => changedMs(join(path, name))),
+  );
 }
 
 function isCurrent(root: string, build: string): boolean {

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { baseCommit, readPathspecs, suitesWithChangedInputs } from "./changed-inputs.ts";
 import { findTestFiles, tierOf } from "./tiers.ts";
-import { schedule } from "./weight.ts";
+import { needsBuild, schedule } from "./weight.ts";
 
 const repository = join(import.meta.dirname, "../..");
 
@@ -81,6 +81,13 @@ test("a file that reaches a launcher of clusters gets a core, and a timing test 
       [1, ["test/d.timing.test.ts"]],
     ],
   );
+});
+
+test("only tests that may start a program need a build", () => {
+  assert.ok(!needsBuild(repository, ["src/raft/simulation.test.ts", "test/sim/few-seeds.quick.test.ts"]));
+  for (const file of ["src/client/test-member/start-etcd.test.ts", "test/lifecycle/renewal.test.ts"]) {
+    assert.ok(needsBuild(repository, ["src/raft/simulation.test.ts", file]), file);
+  }
 });
 
 test("a suite joins the gate for committed, uncommitted and new inputs, and for its own files", async (t) => {

@@ -1,7 +1,7 @@
 // Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a
 // cluster gets a core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every
 // test that imports it, directly or not.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findRelativeImports } from "../lint/imports.ts";
 import { tierOf } from "./tiers.ts";
@@ -15,16 +15,26 @@ export interface Batch {
   readonly concurrency: number;
 }
 
-function needsCore(root: string, testFile: string): boolean {
+/** The product's code is not searched, except for the parts that serve tests. */
+const isTestCode = (path: string): boolean => /^(test|scripts|bench)\/|\/(testing|test-member)\//.test(path);
+
+/** Whether the pattern occurs in the test, or in test code that it imports, directly or not. */
+function reaches(root: string, { testFile, pattern }: { testFile: string; pattern: RegExp }): boolean {
   const reached = new Set([testFile]);
   for (const path of reached) {
     const text = readFileSync(join(root, path), "utf8");
-    if (tag.test(text)) return true;
+    if (pattern.test(text)) return true;
     for (const target of findRelativeImports({ path, text })) {
-      if (/^test\/.*\.ts$/.test(target)) reached.add(target);
+      // An import may also be part of a string, such as generated code.
+      if (isTestCode(target) && target.endsWith(".ts") && existsSync(join(root, target))) reached.add(target);
     }
   }
   return false;
+}
+
+/** Whether one of the tests may start a built program. */
+export function needsBuild(root: string, files: readonly string[]): boolean {
+  return files.some((testFile) => reaches(root, { testFile, pattern: /\benv\.APPLIANCE_TEST_BUILD\b/ }));
 }
 
 /**
@@ -35,7 +45,7 @@ export function schedule(root: string, files: readonly string[], cores: number):
   const { timing = [], full = [] } = Object.groupBy(files, tierOf);
   const rest = files.filter((path) => !timing.includes(path) && !full.includes(path));
   const inOrder = [...full, ...rest.sort((a, b) => isUnitTest(a) - isUnitTest(b))];
-  const heavy = inOrder.filter((path) => needsCore(root, path));
+  const heavy = inOrder.filter((testFile) => reaches(root, { testFile, pattern: tag }));
   const light = inOrder.filter((path) => !heavy.includes(path));
   return [
     // Most of them wait for other programs much of the time.

@@ -14,7 +14,7 @@ export interface Harness {
   dispose(): void;
 }
 
-const { APPLIANCE_TEST_BUILD: built } = process.env;
+const built = process.env.APPLIANCE_TEST_BUILD;
 const builtBin = built === undefined ? undefined : join(built, "bin");
 
 const endings = [
