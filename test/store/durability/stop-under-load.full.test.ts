@@ -1,41 +1,27 @@
 // Goal: SIGTERM stops a busy member cleanly, and a restart has everything it acknowledged. Method: writers without
 // pauses and watchers that never end by themselves, then the signal; the time until the exit is printed (the promise is
-// one second), and after a restart every acknowledged key is read.
+// one second), and after a restart a read of all keys must fit the history.
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { GrpcClient, type GrpcResult } from "../../support/grpc-client.ts";
-import { MemberProcess, temporaryDirectory } from "./member-process.ts";
+import { EtcdClient } from "../../support/etcd-client.ts";
+import { GrpcClient } from "../../support/grpc-client.ts";
+import { PartialHistory, type RecordedClient } from "../../support/history/partial-history.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { MemberProcess } from "./member-process.ts";
 
-const { PutRequest, RangeRequest, WatchCreateRequest, WatchRequest } = etcdserverpb;
-const { Put, Range } = services["etcdserverpb.KV"];
+const { WatchCreateRequest, WatchRequest } = etcdserverpb;
 const writers = 32;
 const watchers = 50;
 /** Acknowledged writes of each writer before the signal comes. */
 const putsBefore = 50;
 
-class Writer {
-  acknowledged = 0;
-  readonly #name: string;
-
-  constructor(name: string) {
-    this.#name = name;
-  }
-
-  keyOf(n: number): Buffer {
-    return Buffer.from(`${this.#name}/${n}`);
-  }
-
-  /** Writes until a request fails. */
-  async run(client: GrpcClient, progress: () => void): Promise<void> {
-    for (;;) {
-      const key = this.keyOf(this.acknowledged);
-      const response = await client.call(Put, PutRequest.create({ key, value: Buffer.alloc(256) }));
-      if ("code" in response) return;
-      this.acknowledged++;
-      progress();
-    }
-  }
+async function start(t: TestContext, dataDir: string): Promise<{ member: MemberProcess; client: RecordedClient }> {
+  const member = await MemberProcess.start(dataDir);
+  const client = new EtcdClient(member.endpoint);
+  t.after(() => client.close());
+  t.after(() => member.kill());
+  return { member, client: { name: "client", call: (method, request) => client.ask(method, request) } };
 }
 
 async function openWatchers(client: GrpcClient): Promise<void> {
@@ -48,41 +34,25 @@ async function openWatchers(client: GrpcClient): Promise<void> {
   }
 }
 
-test("SIGTERM under load stops the member cleanly and loses nothing", async () => {
-  const directory = await temporaryDirectory();
-  try {
-    const member = await MemberProcess.start(directory.path);
-    const client = new GrpcClient(member.endpoint);
-    await openWatchers(client);
-    const all = Array.from({ length: writers }, (_, n) => new Writer(`w${n}`));
-    const warm = Promise.withResolvers<void>();
-    const progress = (): void => {
-      if (all.every(({ acknowledged }) => acknowledged >= putsBefore)) warm.resolve();
-    };
-    const running = all.map((writer) => writer.run(client, progress));
-    await warm.promise;
-    const signalledMs = performance.now();
-    const exit = await member.stop();
-    console.log(`stopped in ${Math.round(performance.now() - signalledMs)} ms`);
-    assert.deepEqual(exit, { code: null, signal: "SIGTERM" });
-    assert.match(member.log.text, /closed etcd server/);
-    await Promise.all(running);
-    client.close();
-    await checkAll(directory.path, all);
-  } finally {
-    await directory.remove();
-  }
+test("SIGTERM under load stops the member cleanly and loses nothing", async (t) => {
+  const dataDir = await temporaryDirectory(t);
+  const { member, client } = await start(t, dataDir);
+  const watching = new GrpcClient(member.endpoint);
+  t.after(() => watching.close());
+  await openWatchers(watching);
+  const history = new PartialHistory("w/");
+  const write = async (puts: number): Promise<void> => {
+    for (let n = 0; n < puts; n++) await history.put(client, history.newKey(), { valueBytes: 256 });
+  };
+  const warmUps = Array.from({ length: writers }, () => write(putsBefore));
+  const ended = Promise.allSettled(warmUps.map((warmUp) => warmUp.then(() => write(Number.POSITIVE_INFINITY))));
+  await Promise.all(warmUps);
+  const signalledMs = performance.now();
+  const exit = await member.stop();
+  console.log(`stopped in ${Math.round(performance.now() - signalledMs)} ms`);
+  assert.deepEqual(exit, { code: null, signal: "SIGTERM" });
+  assert.match(member.log.text, /closed etcd server/);
+  await ended;
+  await history.read((await start(t, dataDir)).client);
+  history.assertLinearizable();
 });
-
-async function checkAll(dataDir: string, all: readonly Writer[]): Promise<void> {
-  const member = await MemberProcess.start(dataDir);
-  const client = new GrpcClient(member.endpoint);
-  for (const writer of all) {
-    for (let n = 0; n < writer.acknowledged; n++) {
-      const response: GrpcResult = await client.call(Range, RangeRequest.create({ key: writer.keyOf(n) }));
-      assert.ok("message" in response && response.message.count !== undefined, `${writer.keyOf(n)} is there`);
-    }
-  }
-  client.close();
-  await member.stop();
-}
