@@ -1,4 +1,5 @@
 import { strict as assert } from "node:assert";
+import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { asConfChangeV2, changeMembership } from "../conf-change.ts";
 import { membershipFrom } from "../membership.ts";
 import {
@@ -12,7 +13,6 @@ import {
 import { encodeConfChange, parseConfChange } from "./conf-change-text.ts";
 import { describeConfState } from "./describe.ts";
 import { SafetyChecker } from "./safety-checker.ts";
-import { SeededRandom } from "./seeded-random.ts";
 import { SimulatedMember } from "./simulated-member.ts";
 
 export interface SimulationOptions {

@@ -12,6 +12,15 @@ export class SeededRandom implements Random {
     return Math.floor(this.#fraction() * bound);
   }
 
+  /** True with a probability of `percent`. */
+  chance(percent: number): boolean {
+    return this.below(100) < percent;
+  }
+
+  pick<T>(from: readonly T[]): T {
+    return from[this.below(from.length)]!;
+  }
+
   bytes(length: number): Buffer {
     const bytes = Buffer.alloc(length);
     for (let at = 0; at < length; at++) bytes[at] = this.below(256);
