@@ -72,6 +72,7 @@ export async function checkFault(t: TestContext, { site, fault, role }: { site: 
   await applyRemedy(fault, findings.find((one) => summarize(one) === fault.findings[0])!);
   await checkHealthy(site);
   await clients.settle();
+  clients.history.assertLinearizable();
 }
 
 async function checkMonitoring(site: FaultSite, { status, alerts, optional }: Fault): Promise<void> {

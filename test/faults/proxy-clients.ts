@@ -3,12 +3,10 @@ import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { Client } from "../../src/client/core/index.ts";
 import { LightClient } from "../../src/client/light/index.ts";
-import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { appUser } from "../lifecycle/site.ts";
 import { eventually } from "../support/cluster/eventually.ts";
+import { PartialHistory, type RecordedClient } from "../support/history/partial-history.ts";
 
-const { Put, Range } = services["etcdserverpb.KV"];
-const key = Buffer.from("app/client");
 const options = { timeoutMs: 3_000 };
 /** Leaves the CPU to the members. */
 const paceMs = 200;
@@ -23,10 +21,12 @@ interface Program {
 }
 
 export class ProxyClients {
+  readonly history = new PartialHistory("app/");
   readonly #programs: readonly Program[];
   readonly #closed = new AbortController();
   #errors: string[] = [];
   #revision = 0;
+  #lastKey: string | undefined;
 
   /** One program for each entry. */
   constructor(endpoints: readonly string[]) {
@@ -65,11 +65,19 @@ export class ProxyClients {
 
   async #call(endpoint: string, program: Program): Promise<void> {
     const client = new LightClient({ endpoints: [endpoint], credentials: appUser });
+    const recorded: RecordedClient = {
+      name: endpoint,
+      call: (method, request) => client.unary(method, request, options),
+    };
     for (; !this.#closed.signal.aborted; await pause(paceMs)) {
       try {
-        await client.unary(Put, etcdserverpb.PutRequest.create({ key }), options);
-        const { header } = await client.unary(Range, etcdserverpb.RangeRequest.create({ key }), options);
-        this.#revision = Math.max(this.#revision, header!.revision);
+        const key = this.history.newKey();
+        await this.history.put(recorded, key);
+        // Usually the key of another program, which has written it through another member.
+        const previousKey = this.#lastKey ?? key;
+        this.#lastKey = key;
+        const { revision } = await this.history.read(recorded, previousKey);
+        this.#revision = Math.max(this.#revision, revision);
         program.streak++;
       } catch (error) {
         program.streak = 0;
@@ -81,9 +89,14 @@ export class ProxyClients {
 
   async #watch(endpoint: string, program: Program): Promise<void> {
     const client = new Client({ endpoints: [endpoint], credentials: appUser });
+    const record = this.history.addWatcher(endpoint);
+    const [key, rangeEnd] = [Buffer.from(this.history.range.key), Buffer.from(this.history.range.end)];
     try {
-      for await (const { events } of client.watch({ key, signal: this.#closed.signal })) {
-        for (const { kv } of events) program.watchedRevision = Number(kv!.modRevision);
+      for await (const { events } of client.watch({ key, rangeEnd, signal: this.#closed.signal })) {
+        for (const { kv } of events) {
+          record(kv!);
+          program.watchedRevision = Number(kv!.modRevision);
+        }
       }
     } catch (error) {
       this.#errors.push(`${endpoint}: watch: ${error}`);

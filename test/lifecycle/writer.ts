@@ -1,13 +1,14 @@
-// A program on the proxy's host that logs in and writes one key after another.
+// A program on the proxy's host that logs in, and writes and reads one key after another.
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { LightClient } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
+import { PartialHistory, type RecordedClient } from "../support/history/partial-history.ts";
 import { type Host, hangTimeout } from "./host.ts";
 import { appUser } from "./site.ts";
 
-const { Put, Range } = services["etcdserverpb.KV"];
+const { Put } = services["etcdserverpb.KV"];
 /** Leaves the CPU to the members. */
 const paceMs = 100;
 const options = { timeoutMs: 3_000 };
@@ -15,7 +16,11 @@ const options = { timeoutMs: 3_000 };
 export class Writer {
   readonly acknowledged: string[] = [];
   readonly #client: LightClient;
-  #count = 0;
+  readonly #history = new PartialHistory("app/");
+  readonly #recorded: RecordedClient = {
+    name: "writer",
+    call: (method, request) => this.#client.unary(method, request, options),
+  };
   #revision = 0;
   #failure: unknown;
   #loop: Promise<void> | undefined;
@@ -51,13 +56,13 @@ export class Writer {
     return eventually("the proxy accepts writes", probe, hangTimeout);
   }
 
-  /** @returns its revision */
+  /** A write outside the checked history, which a restore may undo. @returns its revision */
   async put(key: string): Promise<number> {
     const request = etcdserverpb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(key) });
     return (await this.#client.unary(Put, request, options)).header!.revision;
   }
 
-  /** All acknowledged keys are among those that `list` returns. */
+  /** All acknowledged keys are among those that `list` returns, and the history so far is linearizable. */
   async check(where: string, list: () => Promise<readonly string[]>): Promise<void> {
     const expected = [...this.acknowledged];
     const found = new Set(await eventually(`${where} lists the keys`, list, hangTimeout));
@@ -66,20 +71,21 @@ export class Writer {
       [],
       `acknowledged writes are missing at ${where}`,
     );
+    this.#history.assertLinearizable();
   }
 
   async listKeys(): Promise<string[]> {
-    const range = { key: Buffer.from("app/"), rangeEnd: Buffer.from("app0"), keysOnly: true };
-    const { kvs } = await this.#client.unary(Range, etcdserverpb.RangeRequest.create(range), options);
-    return kvs.map(({ key }) => key.toString());
+    const { pairs } = await this.#history.read(this.#recorded);
+    return pairs!.map(({ key }) => key);
   }
 
   async #write(): Promise<void> {
     while (!this.#isPaused) {
-      const key = `app/${this.#count++}`;
+      const key = this.#history.newKey();
       try {
-        this.#revision = await this.put(key);
+        this.#revision = await this.#history.put(this.#recorded, key);
         this.acknowledged.push(key);
+        await this.#history.read(this.#recorded, key);
       } catch (error) {
         this.#failure = error;
       }

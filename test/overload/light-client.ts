@@ -1,13 +1,13 @@
-// A well-behaved client on one connection: it writes, watches its writes and holds leases.
+// A well-behaved client on one connection: it writes, reads and watches one key, and holds leases.
 import { setTimeout as sleep } from "node:timers/promises";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { type CallError, EtcdClient } from "../support/etcd-client.ts";
+import type { PartialHistory, RecordedClient } from "../support/history/partial-history.ts";
 
-const { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseTimeToLiveRequest, PutRequest } = etcdserverpb;
+const { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseTimeToLiveRequest } = etcdserverpb;
 const { WatchCreateRequest, WatchRequest } = etcdserverpb;
 const { LeaseGrant, LeaseKeepAlive, LeaseTimeToLive } = services["etcdserverpb.Lease"];
-const { Put } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
 
 const ttlSeconds = 5;
@@ -17,12 +17,19 @@ const leaseCount = 20;
 const renewalMs = (ttlSeconds * 1_000) / 3;
 const reopenMs = 500;
 const writePauseMs = 50;
+const writesPerRead = 5;
 
 /** UNAVAILABLE, DEADLINE_EXCEEDED, or a request to slow down. */
 function isRetryable({ code, details }: CallError): boolean {
   // Upstream's client repeats a request that has overlapped a change of users or roles.
   if (details === "etcdserver: revision of auth store is old") return true;
   return code === 14 || code === 4 || details === "etcdserver: too many requests";
+}
+
+interface LightClientOptions {
+  /** Shared by all light clients, so that each must see what the others have seen. */
+  readonly history: PartialHistory;
+  fail(text: string): void;
 }
 
 export class LightClient {
@@ -36,7 +43,9 @@ export class LightClient {
   /** The watch has received everything up to here. */
   watchedRevision = 0;
   readonly #client: EtcdClient;
-  readonly #key: Buffer;
+  readonly #key: string;
+  readonly #history: PartialHistory;
+  #recordEvent: ReturnType<PartialHistory["addWatcher"]>;
   readonly #fail: (text: string) => void;
   #metadata: Readonly<Record<string, string>> = {};
   #streams = new AbortController();
@@ -48,10 +57,12 @@ export class LightClient {
   /** Of the key in the last event; undefined if unknown. */
   #version: number | undefined;
 
-  constructor(server: { readonly name: string; readonly endpoint: string }, fail: (text: string) => void) {
+  constructor(server: { readonly name: string; readonly endpoint: string }, { history, fail }: LightClientOptions) {
     this.name = server.name;
     this.#client = new EtcdClient(server.endpoint);
-    this.#key = Buffer.from(`light/${server.name}`);
+    this.#key = history.newKey();
+    this.#history = history;
+    this.#recordEvent = history.addWatcher(this.name, this.#key);
     this.#fail = (text) => fail(`the light client of ${server.name} ${text}`);
   }
 
@@ -120,17 +131,25 @@ export class LightClient {
   }
 
   async #write(signal: AbortSignal): Promise<void> {
-    const request = PutRequest.create({ key: this.#key, value: Buffer.alloc(100) });
+    const client: RecordedClient = {
+      name: this.name,
+      call: async (method, request) => {
+        const outcome = await this.#client.call(method, request, { metadata: this.#metadata, withinMs: 10_000 });
+        if (outcome.kind === "answered") return outcome.response;
+        if (!signal.aborted) this.#noteError(method.name, outcome.error);
+        throw new Error(outcome.error.details);
+      },
+    };
     for (let startMs: number | undefined; !signal.aborted; await sleep(writePauseMs)) {
       startMs ??= performance.now();
-      const outcome = await this.#client.call(Put, request, { metadata: this.#metadata, withinMs: 10_000 });
-      if (outcome.kind === "failed") {
-        if (!signal.aborted) this.#noteError("put", outcome.error);
-        continue;
+      try {
+        this.#writtenRevision = await this.#history.put(client, this.#key, { valueBytes: 100 });
+        this.latenciesMs.push(performance.now() - startMs);
+        startMs = undefined;
+        if (this.latenciesMs.length % writesPerRead === 0) await this.#history.read(client, this.#key);
+      } catch {
+        // The call has noted its error.
       }
-      this.latenciesMs.push(performance.now() - startMs);
-      startMs = undefined;
-      this.#writtenRevision = outcome.response.header!.revision;
     }
   }
 
@@ -172,7 +191,7 @@ export class LightClient {
     const stream = this.#open(Watch, () => this.#watch());
     const create = (): void => {
       const startRevision = BigInt(this.watchedRevision === 0 ? 0 : this.watchedRevision + 1);
-      const createRequest = WatchCreateRequest.create({ key: this.#key, startRevision });
+      const createRequest = WatchCreateRequest.create({ key: Buffer.from(this.#key), startRevision });
       stream.write(WatchRequest.create({ createRequest }));
     };
     stream.on("data", ({ canceled, cancelReason, compactRevision, events }: etcdserverpb.WatchResponse) => {
@@ -181,11 +200,13 @@ export class LightClient {
         const [expected, version] = [this.#version, Number(kv!.version)];
         if (expected !== undefined && version !== expected + 1) this.#fail(`got version ${version} after ${expected}`);
         this.#version = version;
+        this.#recordEvent(kv!);
         this.watchedRevision = Number(kv!.modRevision);
       }
       if (!canceled) return;
       this.#fail(`had its watch canceled: ${cancelReason || `compacted at ${compactRevision}`}`);
       [this.watchedRevision, this.#version] = [0, undefined];
+      this.#recordEvent = this.#history.addWatcher(this.name, this.#key);
       setTimeout(() => signal.aborted || stream.writableEnded || create(), reopenMs);
     });
     create();

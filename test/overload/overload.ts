@@ -1,6 +1,7 @@
 // Rounds of heavy clients against members and proxies with a memory limit, while light clients expect service.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { PartialHistory } from "../support/history/partial-history.ts";
 import { Admin } from "./admin.ts";
 import { drawGroups } from "./heavy/groups.ts";
 import type { RoundPlan } from "./heavy/plan.ts";
@@ -43,6 +44,7 @@ class Run {
   readonly #options: OverloadOptions;
   readonly #admin: Admin;
   readonly #lights: readonly LightClient[];
+  readonly #history = new PartialHistory("light/");
   readonly #failures = new Set<string>();
   /** Anonymous memory in the current round, by process. */
   readonly #peakBytes = new Map<string, number>();
@@ -52,7 +54,9 @@ class Run {
     this.#site = site;
     this.#options = options;
     this.#admin = new Admin(site.cluster);
-    this.#lights = site.servers.map((server) => new LightClient(server, (text) => this.#fail(text)));
+    this.#lights = site.servers.map(
+      (server) => new LightClient(server, { history: this.#history, fail: (text) => this.#fail(text) }),
+    );
   }
 
   async run(): Promise<string[]> {
@@ -73,6 +77,9 @@ class Run {
       clearInterval(sampler);
       for (const light of this.#lights) light.close();
     }
+    // Only now, as the check would delay the renewals of leases.
+    this.#stage = "history";
+    for (const { rule, detail } of this.#history.findViolations()) this.#fail(`violates "${rule}": ${detail}`);
     this.#printLatencies();
     return [...this.#failures];
   }
