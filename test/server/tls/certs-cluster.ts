@@ -2,89 +2,62 @@
 // without ssh.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { cp, mkdir, readFile, rename } from "node:fs/promises";
+import { cp, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { connect } from "node:tls";
+import { Host } from "../../lifecycle/host.ts";
 import { freeAddress, loopbackHost, otherLoopbackHosts } from "../../support/addresses.ts";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { runCommand } from "../../support/command.ts";
 import { copyFiles } from "../../support/copy-files.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 import { getText } from "../../support/get-text.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
-const hosts = [loopbackHost, ...otherLoopbackHosts];
-const names = ["m1", "m2", "m3"];
+/** The CA is on the first one. */
+type Hosts = readonly [Host, Host, Host];
 
-class Machines {
-  readonly #directory: string;
+function tlsIn(directory: string, name: string): ClientTls {
+  const at = (file: string) => join(directory, file);
+  return { caFile: at("ca.crt"), cert: at(`${name}.crt`), key: at(`${name}.key`) };
+}
 
-  constructor(directory: string) {
-    this.#directory = directory;
-  }
+export const tlsOf = (host: Host): ClientTls => tlsIn(host.at("pki"), host.name);
 
-  /** A path on a machine. The CA is on the first one. */
-  at(name: string, ...path: readonly string[]): string {
-    return join(this.#directory, name, ...path);
-  }
+/** Runs the commands that were printed on the first host. */
+export function distribute(hosts: Hosts, printed: string): Promise<void> {
+  return copyFiles(printed, { from: hosts[0], to: hosts });
+}
 
-  tls(name: string): ClientTls {
-    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) => this.at(name, "pki", file));
-    return { caFile: caFile!, cert: cert!, key: key! };
-  }
-
-  /** Runs etcdctl on the first machine. @returns standard output */
-  ctl(...args: readonly string[]): Promise<string> {
-    return this.ctlOn("m1", ...args);
-  }
-
-  async ctlOn(name: string, ...args: readonly string[]): Promise<string> {
-    const { exit, stdout, stderr } = await this.tryCtl(name, ...args);
-    assert.equal(exit, 0, stderr);
-    return stdout;
-  }
-
-  tryCtl(name: string, ...args: readonly string[]) {
-    const [program, ...own] = ownCommand("etcdctl");
-    return runCommand(program, [...own, ...args, "--file", this.at(name, "etcd.conf")]);
-  }
-
-  /** Runs the printed commands. */
-  carry(printed: string): Promise<void> {
-    const to = names.map((name) => ({ name, directory: this.at(name) }));
-    return copyFiles(printed, { from: to[0]!, to });
-  }
-
-  /** Copies a client's current files, as for another machine. */
-  async clientFiles(name: string, directory: string): Promise<ClientTls> {
-    const [from, to] = [this.at("m1", "ca", "clients", name), this.at("clients", directory)];
-    await cp(from, `${to}.new`, { recursive: true });
-    await rename(`${to}.new`, to);
-    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) => join(to, file));
-    return { caFile: caFile!, cert: cert!, key: key! };
-  }
+/** Copies a client's current files to `copies/<copy>`, as for another machine. */
+export async function copyClientFiles(host: Host, name: string, { copy = name } = {}): Promise<ClientTls> {
+  await cp(host.at("ca", "clients", name), host.at("copies", copy), { recursive: true });
+  return tlsIn(host.at("copies", copy), name);
 }
 
 export async function initialize(t: TestContext, flags: readonly string[] = ["--offline-ca"]) {
-  const machines = new Machines(await temporaryDirectory(t));
-  await mkdir(machines.at("clients"));
-  const [client, peer] = [await freeAddress(), await freeAddress()].map((address) => address.split(":")[1]!);
-  const cluster = names.map((name, n) => `${name}=${hosts[n]}`).join(",");
-  const ports = ["--client-port", client!, "--peer-port", peer!];
-  const place = ["--name", "m1", "--data-dir", machines.at("data"), ...ports];
-  const printed = await machines.ctl("init", "--tls", ...flags, "--cluster", cluster, ...place);
-  await machines.carry(printed);
-  const members = names.map((name, n) => ({
+  const directory = await temporaryDirectory(t);
+  const freePort = async () => Number((await freeAddress()).split(":")[1]);
+  const ports = { client: await freePort(), peer: await freePort() };
+  const installation = { command: ownCommand, env: {} };
+  const create = (name: string, address: string) =>
+    new Host({ name, address, ports, installation, directory: join(directory, name) });
+  const m1 = create("m1", loopbackHost);
+  const hosts: Hosts = [m1, create("m2", otherLoopbackHosts[0]!), create("m3", otherLoopbackHosts[1]!)];
+  const cluster = hosts.map(({ name, address }) => `${name}=${address}`).join(",");
+  const place = ["--name", "m1", "--data-dir", join(directory, "data"), ...m1.portFlags];
+  const printed = await m1.ctl("init", "--tls", ...flags, "--cluster", cluster, ...place);
+  await distribute(hosts, printed);
+  const members = hosts.map((host) => ({
     kind: "appliance" as const,
-    name,
-    tls: machines.tls(name),
-    place: { client: `${hosts[n]}:${client}`, peer: `${hosts[n]}:${peer}`, launcher: [] },
-    args: ["--config-file", machines.at(name, "etcd.conf")],
+    name: host.name,
+    tls: tlsOf(host),
+    place: { client: `${host.address}:${ports.client}`, peer: `${host.address}:${ports.peer}`, launcher: [] },
+    args: ["--config-file", host.at("etcd.conf")],
   }));
-  return { machines, printed, members, ports };
+  return { hosts, m1, printed, members };
 }
 
 /** Resolves when both ports of all members use the new files. */
@@ -112,14 +85,15 @@ export async function openConnection(member: ClusterMember, { caFile, cert, key 
  * Revokes the certificate of a client that is connected to every member, and checks that it is rejected from then on.
  * @returns the milliseconds from the start of copying the CRL until all its connections were closed
  */
-export async function revokeClient(machines: Machines, cluster: Cluster): Promise<number> {
-  await machines.ctl("certs", "issue", "client", "alice");
-  const alice = await machines.clientFiles("alice", "alice");
+export async function revokeClient(hosts: Hosts, cluster: Cluster): Promise<number> {
+  const [m1] = hosts;
+  await m1.ctl("certs", "issue", "client", "alice");
+  const alice = await copyClientFiles(m1, "alice");
   const sockets = await Promise.all(cluster.members.map((one) => openConnection(one, alice)));
   const ends = sockets.map((socket) => once(socket, "close"));
-  const list = await machines.ctl("certs", "revoke", "alice");
+  const list = await m1.ctl("certs", "revoke", "alice");
   const sinceMs = performance.now();
-  await machines.carry(list);
+  await distribute(hosts, list);
   await Promise.all(ends);
   const tookMs = performance.now() - sinceMs;
   const { clientUrl } = cluster.members[2]!;

@@ -5,10 +5,10 @@ import { Load } from "../../support/cluster/load.ts";
 import { initialize, revokeClient } from "./certs-cluster.ts";
 
 test("a revoked client is disconnected from all members within a second, under load", async (t) => {
-  const { machines, members } = await initialize(t);
+  const { hosts, members } = await initialize(t);
   await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
-    const tookMs = await revokeClient(machines, cluster);
+    const tookMs = await revokeClient(hosts, cluster);
     assert.ok(tookMs < 1_000, `a revoked client was out after ${tookMs} ms`);
     await load.finish();
   });
