@@ -2,10 +2,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { tmpdir } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { ServerLog } from "./server-log.ts";
 
 /** A stop takes a moment; a process that hangs is killed. */
 const stopWithinMs = 60_000;
+const readyWithinMs = 30_000;
 
 /**
  * The URLs that a single member advertises, whatever its ports. IDs depend on the peer URL, so these are always equal
@@ -102,6 +104,16 @@ export class EtcdProcess {
 
   get isRunning(): boolean {
     return this.child.exitCode === null && this.child.signalCode === null;
+  }
+
+  /** @throws {Error} With the end of its log, if it exits or is not ready in time. */
+  async waitUntilReady(isReady: () => Promise<boolean>, { everyMs = 20 } = {}): Promise<void> {
+    const deadline = performance.now() + readyWithinMs;
+    while (!(await isReady())) {
+      if (!this.isRunning) throw new Error(`The server exited before it was ready:\n${this.log.tail}`);
+      if (performance.now() > deadline) throw new Error(`The server is not ready in time:\n${this.log.tail}`);
+      await sleep(everyMs);
+    }
   }
 
   /** Kills it, as in a crash. */

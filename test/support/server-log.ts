@@ -36,13 +36,18 @@ export class ServerLog {
    * Resolves when the log, from `from` on, matches the pattern. Resolves with false once `isOver` holds without it, or
    * at the timeout.
    */
-  async shows(
-    pattern: RegExp,
-    { from = this.end, withinMs = 30_000, isOver = () => false }: Waiting = {},
+  shows(pattern: RegExp, { from = this.end, ...waiting }: Waiting = {}): Promise<boolean> {
+    return this.until(() => pattern.test(this.#text.slice(Math.max(0, from - this.#dropped))), waiting);
+  }
+
+  /** Like `shows`, for any condition that changes with the log. */
+  async until(
+    holds: () => boolean,
+    { withinMs = 30_000, isOver = () => false }: Omit<Waiting, "from">,
   ): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const look = (): void => {
-      if (pattern.test(this.#text.slice(Math.max(0, from - this.#dropped)))) resolve(true);
+      if (holds()) resolve(true);
       else if (isOver()) resolve(false);
     };
     const timer = setTimeout(() => resolve(false), withinMs);

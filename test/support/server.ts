@@ -9,7 +9,6 @@ import { upstreamEtcd } from "./upstream.ts";
 
 export type ServerKind = "appliance" | "upstream";
 
-const readyWithinMs = 30_000;
 const stopWithinMs = 10_000;
 
 /** The program and its first arguments. */
@@ -61,7 +60,7 @@ export class TestServer {
     const process = new EtcdProcess(command, { hasChannel: nodeArgs.length > 0 });
     const server = new TestServer(kind, process, { endpoint, dataDir });
     try {
-      await server.#ready();
+      await process.waitUntilReady(() => isReady(endpoint));
     } catch (error) {
       await server.stop();
       throw error;
@@ -108,17 +107,6 @@ export class TestServer {
   async stop(): Promise<void> {
     await this.#process.stop(stopWithinMs);
     await rm(this.dataDir, { recursive: true, force: true });
-  }
-
-  async #ready(): Promise<void> {
-    const deadline = performance.now() + readyWithinMs;
-    while (!(await isReady(this.endpoint))) {
-      if (this.hasExited) throw new Error(`The ${this.kind} server exited:\n${this.logTail}`);
-      if (performance.now() > deadline) {
-        throw new Error(`The ${this.kind} server is not ready after 30 s:\n${this.logTail}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
   }
 }
 

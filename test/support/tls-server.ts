@@ -1,12 +1,10 @@
 // Servers that accept only clients with a certificate.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CertificateFiles, TestCa } from "../../src/client/core/testing/certificates.ts";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
-import { withQuickPasswords } from "./etcd-process.ts";
+import { EtcdProcess, withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { type ServerKind, serverCommand } from "./server.ts";
 
@@ -36,9 +34,8 @@ export async function startTlsServer(
   const { ca, directory, server } = identity;
   const endpoint = `127.0.0.1:${await reservePort()}`;
   const dataDir = join(directory, `data-${endpoint.split(":")[1]}`);
-  const [program, ...programArgs] = serverCommand(kind);
-  const args = [
-    ...programArgs,
+  const command = [
+    ...serverCommand(kind),
     "--data-dir",
     dataDir,
     "--listen-client-urls",
@@ -60,16 +57,16 @@ export async function startTlsServer(
     "--client-cert-auth",
     ...withQuickPasswords(extraArgs),
   ];
-  const child = spawn(program!, args, { stdio: "ignore" });
-  const exited = once(child, "exit");
+  const started = new EtcdProcess(command);
   const stop = async () => {
-    child.kill("SIGKILL");
-    await exited;
+    await started.kill();
     await rm(dataDir, { recursive: true, force: true });
   };
-  while (!(await isReady(endpoint, identity))) {
-    if (child.exitCode !== null) throw new Error(`the ${kind} server exited: ${child.exitCode}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
+  try {
+    await started.waitUntilReady(() => isReady(endpoint, identity));
+  } catch (error) {
+    await stop();
+    throw error;
   }
   return { endpoint, stop };
 }

@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { freeAddress } from "./addresses.ts";
-import { EtcdProcess } from "./etcd-process.ts";
+import { EtcdProcess, loneMemberFlags } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { skipOutsideCi } from "./skip.ts";
 
@@ -121,29 +121,12 @@ export async function startUpstreamEtcd(t: TestContext, extraArgs: readonly stri
   const dataDir = await mkdtemp(join(tmpdir(), "official-etcd-"));
   const [client, peer] = [await freeAddress(), await freeAddress()];
   const [clientUrl, peerUrl] = [`http://${client}`, `http://${peer}`];
-  const server = new EtcdProcess([
-    upstreamEtcd,
-    "--data-dir",
-    dataDir,
-    "--listen-client-urls",
-    clientUrl,
-    "--advertise-client-urls",
-    clientUrl,
-    "--listen-peer-urls",
-    peerUrl,
-    "--initial-advertise-peer-urls",
-    peerUrl,
-    "--initial-cluster",
-    `default=${peerUrl}`,
-    ...extraArgs,
-  ]);
+  const flags = ["--data-dir", dataDir, ...loneMemberFlags(client, peer, { client, peer })];
+  const server = new EtcdProcess([upstreamEtcd, ...flags, ...extraArgs]);
   t.after(async () => {
     await server.kill();
     await rm(dataDir, { recursive: true, force: true });
   });
-  while ((await getText(`http://${client}/health`))?.status !== 200) {
-    if (!server.isRunning) throw new Error(`upstream etcd ended:\n${server.log.tail}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  await server.waitUntilReady(async () => (await getText(`${clientUrl}/health`))?.status === 200);
   return { child: server.child, clientUrl, peerUrl, dataDir };
 }

@@ -191,7 +191,7 @@ for (const elsewhere of [false, true]) {
         await prepare();
         await start(interruptedAt(at, by)).then(
           (server) => server.stop(),
-          (error: Error) => assert.match(error.message, /The appliance server exited/),
+          (error: Error) => assert.match(error.message, /The server exited before it was ready/),
         );
         const again = await startOn(t, "appliance", to, ["--import-upstream-data", ...flags]);
         const what = `${by} at step ${at} of ${count}`;

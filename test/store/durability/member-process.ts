@@ -8,7 +8,6 @@ import { getText } from "../../support/get-text.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { upstreamEtcd } from "../../support/upstream.ts";
 
-const readyWithinMs = 30_000;
 const readyPollMs = 5;
 
 /** ETCD_TEST_SUBJECT=upstream checks the tests themselves: upstream etcd must pass those that only need durability. */
@@ -47,13 +46,9 @@ export class MemberProcess extends EtcdProcess {
   }
 
   /** @throws {Error} With its log, if it exits or is not healthy in time. */
-  async ready(): Promise<void> {
-    const deadline = performance.now() + readyWithinMs;
-    while ((await getText(`http://${this.endpoint}/health`))?.status !== 200) {
-      if (!this.isRunning) throw new Error(`The member exited before it was ready:\n${this.log.tail}`);
-      if (performance.now() > deadline) throw new Error(`Not ready in time:\n${this.log.tail}`);
-      await new Promise((resolve) => setTimeout(resolve, readyPollMs));
-    }
+  ready(): Promise<void> {
+    const isHealthy = async () => (await getText(`http://${this.endpoint}/health`))?.status === 200;
+    return this.waitUntilReady(isHealthy, { everyMs: readyPollMs });
   }
 }
 

@@ -1,9 +1,9 @@
 // A member as a process of the built program.
-import { type ChildProcess, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freeAddress } from "../../../support/addresses.ts";
 import { EtcdClient } from "../../../support/etcd-client.ts";
+import { EtcdProcess } from "../../../support/etcd-process.ts";
 import { killRecorded } from "../recorder/recorder.ts";
 import { monotonicMs } from "../recorder/trace.ts";
 
@@ -43,36 +43,28 @@ export class Server {
   readonly client: EtcdClient;
   readonly log: LogLine[] = [];
   readonly #dataDir: string;
-  readonly #child: ChildProcess;
+  readonly #process: EtcdProcess;
   readonly #isRecorded: boolean;
-  readonly #ended: Promise<void>;
-  readonly #waiting = new Set<() => void>();
 
   private constructor(
-    child: ChildProcess,
+    started: EtcdProcess,
     { endpoint, dataDir, env }: Pick<ServerOptions, "dataDir" | "env"> & { endpoint: string },
   ) {
     this.#dataDir = dataDir;
-    this.#child = child;
+    this.#process = started;
     this.#isRecorded = env !== undefined;
     this.endpoint = endpoint;
     this.client = new EtcdClient(endpoint);
     let rest = "";
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+    // Before the listener that wakes `until`.
+    started.child.stderr?.prependListener("data", (text: string) => {
       const lines = (rest + text).split("\n");
       rest = lines.pop()!;
       const atMs = monotonicMs();
       this.log.push(...lines.map((line) => ({ atMs, text: line })));
-      this.#wake();
     });
     running.add(this);
-    this.#ended = new Promise((resolve) => {
-      child.once("close", () => {
-        running.delete(this);
-        resolve();
-        this.#wake();
-      });
-    });
+    void started.exited.then(() => running.delete(this));
   }
 
   /** Returns at once. The caller has to stop it. */
@@ -80,15 +72,12 @@ export class Server {
     const endpoint = await freeAddress();
     const url = `http://${endpoint}`;
     const clients = ["--listen-client-urls", url, "--advertise-client-urls", url];
-    const child = spawn(join(bin, "etcd"), ["--data-dir", place.dataDir, ...clients, ...flags], {
-      env: { ...process.env, ...place.env },
-      stdio: ["ignore", "ignore", "pipe"],
-    });
-    return new Server(child, { endpoint, ...place });
+    const command = [join(bin, "etcd"), "--data-dir", place.dataDir, ...clients, ...flags];
+    return new Server(new EtcdProcess(command, { env: { ...process.env, ...place.env } }), { endpoint, ...place });
   }
 
   get hasEnded(): boolean {
-    return this.#child.exitCode !== null || this.#child.signalCode !== null;
+    return !this.#process.isRunning;
   }
 
   get isReady(): boolean {
@@ -106,19 +95,8 @@ export class Server {
   }
 
   /** Resolves with true once this holds after a line of its log; with false if the process exits or takes too long. */
-  async until(holds: () => boolean): Promise<boolean> {
-    const { promise, resolve } = Promise.withResolvers<boolean>();
-    const poll = (): void => {
-      if (holds()) resolve(true);
-      else if (this.hasEnded) resolve(false);
-    };
-    const timer = setTimeout(() => resolve(false), waitsMsMax);
-    this.#waiting.add(poll);
-    poll();
-    const held = await promise;
-    clearTimeout(timer);
-    this.#waiting.delete(poll);
-    return held;
+  until(holds: () => boolean): Promise<boolean> {
+    return this.#process.log.until(holds, { withinMs: waitsMsMax, isOver: () => this.hasEnded });
   }
 
   /** A member rebuilds a damaged store from its WAL or from a peer, so its data alone would not show the damage. */
@@ -144,17 +122,13 @@ export class Server {
   }
 
   kill(): void {
-    this.#child.kill("SIGKILL");
+    void this.#process.kill();
   }
 
   async end(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
-    if (this.#isRecorded && signal === "SIGKILL") killRecorded(this.#child);
-    else this.#child.kill(signal);
-    await this.#ended;
+    if (this.#isRecorded && signal === "SIGKILL") killRecorded(this.#process.child);
+    else this.#process.child.kill(signal);
+    await this.#process.exited;
     this.client.close();
-  }
-
-  #wake(): void {
-    for (const poll of [...this.#waiting]) poll();
   }
 }
