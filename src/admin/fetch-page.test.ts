@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { TestCa } from "../client/core/testing/certificates.ts";
+import { RsaCa } from "../client/core/testing/certificates.ts";
 import { fetchPage } from "./fetch-page.ts";
 
 const timeoutMs = 10_000;
@@ -56,7 +56,7 @@ test("a server at a unix socket is reached there", async (t) => {
 
 test("a certificate is checked by address and by name, and its expiry is returned", async (t) => {
   const directory = await temporaryDirectory(t);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const { cert, key } = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const files = { cert: await readFile(cert), key: await readFile(key) };

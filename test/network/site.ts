@@ -1,7 +1,7 @@
 // Three members and a host for clients, which know each other by name.
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { TestCa } from "../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../src/client/core/testing/certificates.ts";
 import { Client, type ClientOptions } from "../../src/client/library/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { type MemberSpec, runsUpstream } from "../support/cluster/member.ts";
@@ -81,7 +81,7 @@ async function issueCertificates(
   t: TestContext,
   network: Network,
 ): Promise<Record<"root" | "nobody" | "proxy", ClientTls>> {
-  const ca = new TestCa(await temporaryDirectory(t));
+  const ca = new RsaCa(await temporaryDirectory(t));
   await ca.writeCa();
   const hosts = memberHosts.map((host) => network.host(host));
   const sans = {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { TestCa } from "../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { ProxyProcess } from "../proxy/reverse/support/proxy-process.ts";
 import { freeAddress, loopbackHost } from "../support/addresses.ts";
@@ -22,7 +22,7 @@ test("go-zero stays registered through a plain-text proxy after its endpoint syn
   const directory = await temporaryDirectory(t);
   const program = join(directory, "go-zero");
   await buildGo(join(import.meta.dirname, "go-zero"), program);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const tls = {
     caFile: ca.caFile,

@@ -2,7 +2,7 @@
 
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { CertificateFiles, TestCa } from "../../src/client/core/testing/certificates.ts";
+import type { CertificateFiles, RsaCa } from "../../src/client/core/testing/certificates.ts";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { EtcdProcess, withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
@@ -10,7 +10,7 @@ import { type ServerKind, serverCommand } from "./server.ts";
 
 /** The server's certificate and its trusted CAs. */
 export interface TlsIdentity {
-  readonly ca: TestCa;
+  readonly ca: RsaCa;
   /** For localhost and 127.0.0.1. */
   readonly server: CertificateFiles;
   /** Of an accepted client, to check whether the server is ready. */

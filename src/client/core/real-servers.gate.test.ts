@@ -13,7 +13,7 @@ import { reservePort } from "../../platform/base/testing/reserve-port.ts";
 import { authpb, etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import { ClientError, LightClient, Status, type TlsOptions } from "../light/index.ts";
 import { Client } from "./client.ts";
-import { TestCa } from "./testing/certificates.ts";
+import { RsaCa } from "./testing/certificates.ts";
 import { type MakeCaller, testEachCaller } from "./testing/each-caller.ts";
 
 const { Compact, Put, Range } = services["etcdserverpb.KV"];
@@ -171,7 +171,7 @@ async function enableAuth(root: LightClient | Client | ReturnType<MakeCaller>): 
 
 interface TlsServer {
   readonly endpoint: string;
-  readonly ca: TestCa;
+  readonly ca: RsaCa;
   readonly directory: string;
 }
 
@@ -180,7 +180,7 @@ async function startTlsServer(t: TestContext): Promise<TlsServer | undefined> {
   const program = requireUpstream(t, "etcd");
   if (program === undefined) return undefined;
   const directory = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const { cert, key } = await ca.issue("server", { dns: ["etcd.test", "localhost"], ip: ["127.0.0.1"] });
   const endpoint = `https://127.0.0.1:${await reservePort()}`;
@@ -236,7 +236,7 @@ testEachCaller("TLS with all settings", async (t, make) => {
   }
   await useServer((options) => make({ ...options, tls }), endpoint);
 
-  const strangers = new TestCa(directory, "strangers");
+  const strangers = new RsaCa(directory, "strangers");
   await strangers.writeCa();
   const stranger = await strangers.issue("stranger", {});
   const unknownIssuer = /x509: certificate signed by unknown authority/;
@@ -266,7 +266,7 @@ testEachCaller("TLS with all settings", async (t, make) => {
 test("a key that does not match its certificate is rejected before any server is dialled", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
   t.after(() => rm(directory, { recursive: true, force: true }));
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   const one = await ca.issue("one", {});
   const two = await ca.issue("two", {});
   const options = { endpoints: ["https://localhost:1"], tls: { certFile: one.cert, keyFile: two.key } };

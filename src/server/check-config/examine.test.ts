@@ -5,10 +5,10 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { TestCa } from "../../client/core/testing/certificates.ts";
+import { RsaCa } from "../../client/core/testing/certificates.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { parseEtcdUrl, type RunResolution, resolveSettings } from "../../platform/config/index.ts";
-import { TestCa as TlsCa } from "../../platform/tls/testing/test-ca.ts";
+import { TestCa } from "../../platform/tls/testing/test-ca.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineContent, examineDataDir, examineFreeSpace } from "./examine-data-dir.ts";
@@ -37,7 +37,7 @@ const describe = (findings: readonly Finding[]) =>
 const severitiesOf = (findings: readonly Finding[]) => findings.map(({ severity }) => severity);
 
 test("a private key that all users can read causes a warning", async (t) => {
-  const ca = await TlsCa.create(t);
+  const ca = await TestCa.create(t);
   const { cert, key } = await ca.issue("server");
   const listening = ["--listen-client-urls=https://localhost:0", `--cert-file=${cert}`];
   const advertising = "--advertise-client-urls=https://localhost:2379";
@@ -116,7 +116,7 @@ test("advertised URLs are checked, and plain HTTP that others can reach", async 
 
 test("a certificate and its key are checked together", async (t) => {
   const path = await directory(t);
-  const ca = new TestCa(path);
+  const ca = new RsaCa(path);
   const issue = async (name: string, fromSeconds: number, toSeconds: number) => {
     const names = { dns: ["m1.example"], ip: ["10.0.0.1"], validity: { fromSeconds, toSeconds } };
     const { cert, key } = await ca.issue(name, names);

@@ -9,7 +9,7 @@ import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
 import { writeCopyFailure, writeRecorderState } from "../../../src/admin/backup/state-files.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { FakeServer, Rejection, streaming, unaryHandler } from "../../../src/client/core/testing/fake-server.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
@@ -234,9 +234,9 @@ test("files that root creates belong to the owner of the directory", async (t) =
 test("untrusted client and server certificates are reported", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const [directory, place] = [await temporaryDirectory(t), await BackupPlace.make(t)];
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
-  const stranger = new TestCa(directory, "stranger");
+  const stranger = new RsaCa(directory, "stranger");
   await stranger.writeCa();
   const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const client = await ca.issue("client", {});

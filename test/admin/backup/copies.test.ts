@@ -11,7 +11,7 @@ import { S3Store } from "../../../src/admin/backup/s3.ts";
 import { signedHeaders } from "../../../src/admin/backup/s3-signature.ts";
 import { examineBackups } from "../../../src/admin/doctor/examine-backups.ts";
 import { findPoint } from "../../../src/admin/restore/find-point.ts";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { loopbackHost } from "../../support/addresses.ts";
@@ -116,7 +116,7 @@ test("a backup is copied to a bucket, and fetched on a machine without backups",
 
 test("a large file is uploaded in parts, over TLS", async (t) => {
   const directory = await temporaryDirectory(t);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const { cert, key } = await ca.issue("server", { ip: [loopbackHost] });
   const identity = { cert: await readFile(cert), key: await readFile(key) };
@@ -208,7 +208,7 @@ test("a bucket is reached through the HTTP proxy, and its certificate is verifie
   const proxy = await startHttpProxy(t, () => loopbackHost);
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
-  const ca = new TestCa(await temporaryDirectory(t));
+  const ca = new RsaCa(await temporaryDirectory(t));
   await ca.writeCa();
   const { cert, key } = await ca.issue("s3", { dns: ["s3.test"] });
   const identity = { cert: await readFile(cert), key: await readFile(key) };

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { choosePoint } from "../../../src/admin/backup/recorded.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -94,7 +94,7 @@ test("a compaction that was faster than the recorder is reported, and followed b
 
 test("with TLS and users, and a certificate that is replaced while the recorder runs", async (t) => {
   const folder = await temporaryDirectory(t);
-  const ca = new TestCa(folder);
+  const ca = new RsaCa(folder);
   await ca.writeCa();
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
   const [server, client] = [await ca.issue("server", names), await ca.issue("client", {})];
@@ -109,7 +109,7 @@ test("with TLS and users, and a certificate that is replaced while the recorder 
   const flags = [...tls, "--user", "root:secret"];
   const run = commandsFor(url, flags);
   const directory = join(folder, "backups");
-  const stranger = new TestCa(folder, "stranger");
+  const stranger = new RsaCa(folder, "stranger");
   await stranger.writeCa();
   const own = await stranger.issue("recorder", {});
   const ownFlags = ["--cacert", ca.caFile, "--cert", own.cert, "--key", own.key, "--user", "root:secret"];

@@ -4,7 +4,7 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -192,7 +192,7 @@ test("a member that does not start with the restored data gets its previous data
 
 test("with TLS and users, which are those of the backup", async (t) => {
   const folder = await temporaryDirectory(t);
-  const ca = new TestCa(folder);
+  const ca = new RsaCa(folder);
   await ca.writeCa();
   const { cert, key } = await ca.issue("m1", { dns: ["localhost"], ip: [loopbackHost] });
   const { caFile } = ca;

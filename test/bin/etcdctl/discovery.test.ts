@@ -1,7 +1,7 @@
 // Both etcdctl find servers in the DNS, with a DNS server of the test.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { runCommand } from "../../support/command.ts";
@@ -50,7 +50,7 @@ function zoneOf(plain: number, secure: number): Zone {
 
 async function startPlace(t: TestContext, kind: ServerKind): Promise<Place> {
   const tls = await temporaryDirectory(t);
-  const ca = new TestCa(tls);
+  const ca = new RsaCa(tls);
   await ca.writeCa();
   const server = await ca.issue("server", {
     // A discovered domain is the expected server name, if records without TLS are rejected.

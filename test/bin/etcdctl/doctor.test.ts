@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { type CertificateFiles, RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Operator } from "../../admin/cluster/cluster-command.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -180,7 +180,7 @@ test("the doctor finds members of another version", async (t) => {
 
 test("the doctor finds certificates that expire soon, the servers' and its own", async (t) => {
   const directory = await temporaryDirectory(t);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const soon = { fromSeconds: -daySeconds, toSeconds: 10.5 * daySeconds };
   const late = { fromSeconds: -daySeconds, toSeconds: 400 * daySeconds };

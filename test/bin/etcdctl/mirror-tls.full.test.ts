@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { Conversation } from "../../support/command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
@@ -23,8 +23,8 @@ interface Certificates extends TlsIdentity {
 let identity: Certificates;
 before(async () => {
   const directory = await mkdtemp(join(tmpdir(), "etcd-test-mirror-tls-"));
-  const ca = new TestCa(directory);
-  const other = new TestCa(directory, "other");
+  const ca = new RsaCa(directory);
+  const other = new RsaCa(directory, "other");
   await Promise.all([ca.writeCa(), other.writeCa()]);
   const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const client = await ca.issue("client", {});

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -16,7 +16,7 @@ test("a running cluster with TLS and users is queried for the revisions that wou
   const directory = await temporaryDirectory(t);
   const tls = join(directory, "tls");
   await mkdir(tls);
-  const ca = new TestCa(tls);
+  const ca = new RsaCa(tls);
   await ca.writeCa();
   const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const client = await ca.issue("client", {});

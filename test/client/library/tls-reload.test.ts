@@ -4,7 +4,7 @@ import { copyFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/core/index.ts";
-import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { type CertificateFiles, RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { Client as LibraryClient } from "../../../src/client/library/index.ts";
 import { LightClient } from "../../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -14,12 +14,12 @@ import { startTlsServer } from "../../support/tls-server.ts";
 const { Range } = services["etcdserverpb.KV"];
 
 interface Issued {
-  readonly ca: TestCa;
+  readonly ca: RsaCa;
   readonly client: CertificateFiles;
 }
 
 async function issue(directory: string, name: string): Promise<Issued> {
-  const ca = new TestCa(directory, name);
+  const ca = new RsaCa(directory, name);
   await ca.writeCa();
   return { ca, client: await ca.issue(`${name}-client`, {}) };
 }

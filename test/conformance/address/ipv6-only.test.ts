@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import {
   deleteLeftovers,
@@ -65,7 +65,7 @@ test("members and proxies work with only IPv6, however their addresses are writt
   if (!requireNamespaces(t)) return;
   const directory = await temporaryDirectory(t);
   const { start, run } = await createMachine(t, directory);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const { cert, key } = await ca.issue("peer", { dns: ["*.etcd.test"] });
   for (const n of [1, 2, 3]) {

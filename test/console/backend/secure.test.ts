@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import type { ConsoleCertificates } from "../../../src/console/index.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { EtcdProcess } from "../../support/etcd-process.ts";
@@ -12,7 +12,7 @@ import { base64, ConsoleAddress, startConsole } from "./console-program.ts";
 
 test("the page and the cluster have certificates of their own", async (t) => {
   const directory = await temporaryDirectory(t);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const server = await ca.issue("server", { dns: ["localhost"], ip: [loopbackHost, "127.0.0.1"] });
   const client = await ca.issue("client", {});

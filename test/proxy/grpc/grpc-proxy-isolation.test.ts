@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { addUsers, toVerdict, UserClient } from "../../server/auth/support/users.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
@@ -23,7 +23,7 @@ for (const kind of ["appliance", "upstream"] as const) {
   test(`clients do not become root when the proxy's certificate is replaced by root's (member: ${kind})`, async (t) => {
     if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const directory = await temporaryDirectory(t);
-    const ca = new TestCa(directory);
+    const ca = new RsaCa(directory);
     await ca.writeCa();
     const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
     const [root, own] = [await ca.issue("root", {}), await ca.issue("", {})];

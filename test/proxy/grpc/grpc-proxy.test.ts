@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fetchPage } from "../../../src/admin/fetch-page.ts";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { logIn, startUsers } from "../../server/auth/support/users.ts";
 import { freeAddress } from "../../support/addresses.ts";
@@ -191,7 +191,7 @@ test("requests and responses are logged if enabled, but no passwords", async (t)
 test("TLS on both sides, with client certificates", async (t) => {
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const directory = await temporaryDirectory(t);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
   const server = await ca.issue("server", names);

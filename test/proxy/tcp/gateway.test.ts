@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { runCommand } from "../../support/command.ts";
@@ -128,8 +128,8 @@ test("an invalid command line makes the gateway exit with an error that names th
 test("endpoints come from the DNS; those without a trusted certificate are ignored", async (t) => {
   if (!requireNamespaces(t)) return;
   const directory = await temporaryDirectory(t);
-  const trusted = new TestCa(directory);
-  const other = new TestCa(directory, "other");
+  const trusted = new RsaCa(directory);
+  const other = new RsaCa(directory, "other");
   await Promise.all([trusted.writeCa(), other.writeCa()]);
   const good = await startTlsEcho(t, await trusted.issue("good", { dns: ["cluster.test"] }));
   const foreign = await startTlsEcho(t, await other.issue("bad", { dns: ["cluster.test"] }));

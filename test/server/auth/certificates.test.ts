@@ -2,7 +2,7 @@
 // same commands with several certificates on both servers; the output must be equal.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -32,7 +32,7 @@ const commands: readonly (readonly [name: string, command: string])[] = [
 test("a certificate's CN is the user, as in upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
   const directory = await temporaryDirectory(t);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const [root, ann, stranger] = await Promise.all(["root", "ann", "stranger"].map((name) => ca.issue(name, {})));

@@ -2,7 +2,7 @@
 // certificates on both servers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -37,7 +37,7 @@ test("a certificate names the v2 user", async (t) => {
   if (requireUpstream(t, "curl") === undefined) return;
   if (!requireUpstreamMinor(t, { max: 4 })) return;
   const directory = await temporaryDirectory(t);
-  const ca = new TestCa(directory);
+  const ca = new RsaCa(directory);
   await ca.writeCa();
   const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const names = ["root", "ann", "stranger"];

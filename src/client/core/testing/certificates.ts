@@ -23,8 +23,8 @@ interface IssuedNames {
 
 const aroundNow: Validity = { fromSeconds: -3_600, toSeconds: 3_600 };
 
-/** A CA for one test, with its certificates in a directory. */
-export class TestCa {
+/** A CA for one test. Unlike `TestCa`, it has RSA keys and does not issue with the code under test. */
+export class RsaCa {
   readonly caFile: string;
   readonly #directory: string;
   readonly #keys = newKeys();
