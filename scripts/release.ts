@@ -4,7 +4,6 @@ import { readFile, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { formatCommit } from "./build/commit.mjs";
-import { packSourceMaps } from "./build/source-maps.ts";
 import { buildFromSource } from "./build.ts";
 import { buildImage } from "./image/build-image.ts";
 import { buildPackage, packageFormats } from "./package/build-package.ts";
@@ -19,6 +18,7 @@ import {
   levelDbComponents,
   nodeComponents,
 } from "./release/components.ts";
+import { packSourceMaps } from "./release/pack-source-maps.ts";
 import { type Staging, writeRelease } from "./release/release-directory.ts";
 import { type Artefact, formatSbom } from "./release/sbom.ts";
 

@@ -4,8 +4,9 @@ import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
+import { packSourceMaps } from "../release/pack-source-maps.ts";
 import { bundleFiles } from "./bundle-programs.ts";
-import { mapStackTrace, moveSourceMaps, packSourceMaps } from "./source-maps.ts";
+import { mapStackTrace, moveSourceMaps } from "./source-maps.ts";
 
 test("a stack trace of a minified program maps to its source, and maps do not change the program", async (t) => {
   const root = await temporaryDirectory(t);

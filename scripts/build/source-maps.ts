@@ -1,10 +1,8 @@
 // Source maps are published beside the packages, not inside them: a program never loads them.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { SourceMap } from "node:module";
 import { basename, join, relative, resolve } from "node:path";
-import { gzipSync } from "node:zlib";
-import { createTar } from "../package/tar.ts";
 
 /** Moves the maps out of a build. Their paths become relative to `root`, so they do not depend on where it was made. */
 export async function moveSourceMaps({ root, from, to }: Record<"root" | "from" | "to", string>): Promise<void> {
@@ -16,15 +14,6 @@ export async function moveSourceMaps({ root, from, to }: Record<"root" | "from" 
     await writeFile(join(to, name), JSON.stringify({ ...map, sources }));
     await rm(join(from, name));
   }
-}
-
-/** A tar.gz of the directory. @param epoch the time of its files, in seconds since 1970 */
-export function packSourceMaps(directory: string, epoch: number): Buffer {
-  const entries = readdirSync(directory).map((name) => {
-    const content = readFileSync(join(directory, name));
-    return { kind: "file", path: `${basename(directory)}/${name}`, mode: 0o644, content } as const;
-  });
-  return gzipSync(createTar(entries, epoch));
 }
 
 /** Replaces positions such as `/usr/lib/etcd/etcd.code:812:40` in any text, if `directory` has a map for that file. */

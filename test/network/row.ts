@@ -7,9 +7,9 @@ import { eventually } from "../support/cluster/eventually.ts";
 import { revisionsOf } from "../support/cluster/load.ts";
 import type { ClusterMember } from "../support/cluster/member.ts";
 import { agreement } from "../support/cluster/observe.ts";
-import { asCall, failureOf, type UnaryRequest } from "../support/cluster/recorded-call.ts";
 import { everything, WatchLog } from "../support/cluster/watch-log.ts";
 import { checkHistory } from "../support/history/check-history.ts";
+import { asCall, failureOf, type UnaryRequest } from "../support/history/recorded-call.ts";
 import type {
   Change,
   KeySpaceRecord,

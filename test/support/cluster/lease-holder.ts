@@ -1,11 +1,11 @@
 // Holds a lease with a key, renews it at any member that it can reach, and records the promised times.
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { asCall, failureOf, type RecordedCall, type UnaryRequest } from "../history/recorded-call.ts";
 import type { LeaseRequest, OperationRecord, Outcome } from "../history/records.ts";
 import { eventually } from "./eventually.ts";
 import { FailoverClient, type Targets } from "./failover-client.ts";
 import { loadPrefix } from "./load-client.ts";
-import { asCall, failureOf, type RecordedCall, type UnaryRequest } from "./recorded-call.ts";
 
 const { LeaseKeepAliveRequest } = etcdserverpb;
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];

@@ -1,8 +1,8 @@
 // One client of the load: sends a request, waits for the response, records both, and repeats this until it is stopped.
 import type { Random } from "../../../src/platform/base/index.ts";
+import { asCall, failureOf, type RecordedCall, type UnaryRequest } from "../history/recorded-call.ts";
 import type { OperationRecord, Outcome, RangeRequest } from "../history/records.ts";
 import { FailoverClient, type Targets } from "./failover-client.ts";
-import { asCall, failureOf, type RecordedCall, type UnaryRequest } from "./recorded-call.ts";
 
 /** All keys of all clients start with this. */
 export const loadPrefix = "load/";

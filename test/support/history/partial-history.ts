@@ -3,9 +3,9 @@
 // saw, and the checker finds the contradictions.
 import assert from "node:assert/strict";
 import type { MethodDescriptor, mvccpb } from "../../../src/wire/protobuf/index.ts";
-import { asCall } from "../cluster/recorded-call.ts";
 import { checkHistory, type Violation } from "./check-history.ts";
 import { pairOf } from "./messages.ts";
+import { asCall } from "./recorded-call.ts";
 import type {
   Change,
   OperationRecord,

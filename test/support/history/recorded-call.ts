@@ -1,8 +1,8 @@
 // Sends requests of a recorded history as calls of etcd's gRPC API, and converts the responses to outcomes.
 import { etcdserverpb, type MethodDescriptor, services } from "../../../src/wire/protobuf/index.ts";
 import type { CallError } from "../etcd-client.ts";
-import { deleteOf, pairOf, putOf, rangeOf, txnOf } from "../history/messages.ts";
-import type { KeyValueRequest, LeaseRequest, Outcome, Request } from "../history/records.ts";
+import { deleteOf, pairOf, putOf, rangeOf, txnOf } from "./messages.ts";
+import type { KeyValueRequest, LeaseRequest, Outcome, Request } from "./records.ts";
 
 const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];
@@ -19,7 +19,7 @@ export interface CallVisitor<Result> {
   visit<Req, Res>(call: RecordedCall<Req, Res>): Result;
 }
 
-/** Keep-alives are a stream: see lease-holder.ts. */
+/** Keep-alives are a stream: see ../cluster/lease-holder.ts. */
 export type UnaryRequest = Exclude<Request, { readonly kind: "keepAlive" }>;
 
 export function asCall<Result>(request: UnaryRequest, visitor: CallVisitor<Result>): Result {
