@@ -63,10 +63,6 @@ export class KeyBatch {
   #differing: readonly [number, number] = [0, 0];
   readonly #counts = new Uint32Array(256);
 
-  get length(): number {
-    return this.#length;
-  }
-
   get isFull(): boolean {
     return this.#length >= batchKeysMax || this.#keys[keyWords * this.#length]! >= batchBytesMax;
   }

@@ -176,14 +176,6 @@ export class KeyTree {
     }
   }
 
-  /** Looks up a key greater than all others. Since the last call only `insert` may have changed the tree. */
-  findAfterAll(key: string): void {
-    const last = this.#path[0];
-    this.#key.set(key);
-    if (last === undefined || this.next(last) >= 0) this.#descend();
-    else this.#found = ~this.count(last);
-  }
-
   /** Number of the key looked up last, or -1. */
   get found(): number {
     return this.#found < 0 ? -1 : this.#nodes.payload(this.#path[0]!, this.#found);

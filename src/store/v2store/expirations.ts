@@ -16,10 +16,6 @@ export class Expirations {
   readonly #heap: Expiration[] = [];
   readonly #byPath = new ShardedMap<string, Expiration>(hashOfKey);
 
-  get size(): number {
-    return this.#heap.length;
-  }
-
   /** The next node to expire. */
   get first(): Pick<Expiration, "path" | "atNs"> | undefined {
     return this.#heap[0];
