@@ -14,7 +14,15 @@ import {
   versionRequest,
 } from "../membership/index.ts";
 import { decodeLogRequest, type LogRequest } from "../snapshot/index.ts";
-import { newestSnapshot, openWal, SnapshotFiles, WalCorruptionError, WalMissingError } from "../wal/index.ts";
+import {
+  newestSnapshot,
+  openWal,
+  readSnapshotMarks,
+  restoreTerm,
+  SnapshotFiles,
+  WalCorruptionError,
+  WalMissingError,
+} from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { copyFiles, exists } from "./new-directory.ts";
 
@@ -26,6 +34,8 @@ interface LogDirs {
 interface MemberLog extends LogDirs {
   /** The store of the same member, which can still be restored if its WAL cannot be read. */
   readonly store?: string;
+  /** For an upstream member: whether its store has everything that a `.snap` file has, as it does from 3.6 on. */
+  readonly isStoreComplete?: () => Promise<boolean>;
 }
 
 /** A member's WAL, from its newest snapshot on. */
@@ -33,6 +43,7 @@ export interface CopiedLog {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly hardState: HardState;
+  /** It has no data if only the WAL records it. */
   readonly snapshot: Snapshot | undefined;
   readonly lastIndex: number;
   /** Returns the term of the entry at this index, or undefined if the log does not contain it. */
@@ -68,13 +79,35 @@ export async function copyLog(from: MemberLog, to: LogDirs, tools: MemberTools):
   }
 }
 
-async function copyAndOpen(from: LogDirs, to: LogDirs, { disk, clock, logger }: MemberTools): Promise<CopiedLog> {
+async function copyAndOpen(from: MemberLog, to: LogDirs, tools: MemberTools): Promise<CopiedLog> {
+  const { disk, clock, logger } = tools;
   await copyFiles(from.wal, to.wal, segmentNames);
   await copyFiles(from.snap, to.snap, snapshotNames);
   const files = new SnapshotFiles(disk, { dir: to.snap, clock, logger });
   const snapshot = await newestSnapshot(disk, files, { dir: to.wal, clock });
+  if (from.isStoreComplete === undefined) return openCopy({ dir: to.wal, snapshot }, tools);
+  const fromIndex = snapshot?.metadata.index ?? 0;
+  const marks = await readSnapshotMarks(disk, { dir: to.wal, clock, fromIndex });
+  const withoutFile = marks.filter(({ index }) => index > fromIndex);
+  if (withoutFile.length === 0) return openCopy({ dir: to.wal, snapshot }, tools);
+  const { index, term, confState } = withoutFile.reduce((a, b) => (b.index > a.index ? b : a));
+  if (confState !== undefined && (await from.isStoreComplete())) {
+    return openCopy({ dir: to.wal, snapshot: { data: nothing, metadata: { index, term, confState } } }, tools);
+  }
+  const missing = `${from.snap} has no intact .snap file of index ${index}, where etcd before 3.6 keeps its members and v2 keys; the backend has no v2 keys`;
+  // The entries before a snapshot can replace its file, except those of a restore, which lack the restored keys.
+  if (withoutFile.some((mark) => mark.term === restoreTerm)) throw new WalMissingError(missing);
+  return openCopy({ dir: to.wal, snapshot }, tools).catch((error: unknown) => {
+    throw error instanceof WalCorruptionError ? new WalMissingError(`${error.message}; ${missing}`) : error;
+  });
+}
+
+async function openCopy(
+  { dir, snapshot }: { readonly dir: string; readonly snapshot: Snapshot | undefined },
+  { disk, clock, logger }: MemberTools,
+): Promise<CopiedLog> {
   const start = { index: snapshot?.metadata.index ?? 0, term: snapshot?.metadata.term ?? 0 };
-  const opened = await openWal(disk, { dir: to.wal, clock, logger, start });
+  const opened = await openWal(disk, { dir, clock, logger, start });
   await opened.wal.close();
   const { repaired, entries, hardState } = opened;
   if (repaired !== undefined) logger.warn("repaired the log's tail after a crash", { ...repaired });

@@ -3,11 +3,13 @@ import { join, resolve } from "node:path";
 import { EtcdError, etcdVersion, formatHexId } from "../../platform/base/index.ts";
 import {
   findStoreDisk,
+  hostDisk,
   importedDir,
   isOccupied,
   type MemberLocation,
   type MemberPaths,
   memberPaths,
+  RealClock,
   removeRemains,
   replaceMember,
   separateWalDir,
@@ -16,9 +18,10 @@ import { type Entry, EntryType } from "../../raft/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
 import type { BoltFile } from "../backend/bolt/index.ts";
 import type { Backend } from "../backend/index.ts";
-import { decodeConfChange, loadMembership, type MembershipStore } from "../membership/index.ts";
+import { decodeConfChange, encodeV2State, loadMembership, type MembershipStore } from "../membership/index.ts";
 import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
 import { loadV2Store, unixNs } from "../v2store/index.ts";
+import { readSnapshotMarks, SnapshotFiles } from "../wal/index.ts";
 import {
   adaptLog,
   type CopiedLog,
@@ -77,7 +80,8 @@ export async function importMember(
   await checkImportSource({ from, walDir });
   const fill = async (building: string): Promise<MovedMember> => {
     const target = memberPaths(building);
-    const log = await copyLog({ ...paths, store: paths.upstreamStore }, target, tools);
+    const isStoreComplete = () => hasStorageVersion(paths.upstreamStore);
+    const log = await copyLog({ ...paths, store: paths.upstreamStore, isStoreComplete }, target, tools);
     await writeOrigin(building, origin);
     if (onlyJustRestored && !isJustRestored(log)) {
       throw new MemberHasRunError(`${from} holds a member that has already run`);
@@ -167,8 +171,13 @@ async function reconcileMembers(
   target: SettledStore & { readonly wal: string; readonly snap: string },
   tools: MemberTools,
 ): Promise<readonly string[]> {
-  const { memberId } = target.log;
+  const { memberId, snapshot } = target.log;
   const membership = await membershipOf(backend, target, tools);
+  if (snapshot?.data.length === 0) {
+    // The appliance starts from a snapshot's file.
+    const files = new SnapshotFiles(tools.disk, { dir: target.snap, clock: tools.clock });
+    await files.save({ ...snapshot, data: encodeV2State(membership) });
+  }
   await adaptLog({ ...target, program: etcdVersion }, tools);
   if (lowerVersion(membership, etcdVersion, tools)) {
     await startLogAtStoreIndex({ ...target, membership }, tools);
@@ -268,6 +277,12 @@ async function openUpstreamStore(
   return { file, place: { index: begin, term, isOfKeysOnly: false } };
 }
 
+/** Upstream records a storage version once its cluster runs 3.6, which has no v2 keys. */
+async function hasStorageVersion(path: string): Promise<boolean> {
+  const file = await openStoreFile(path);
+  return (await readMeta(file.bolt).finally(() => file.close())).has("storageVersion");
+}
+
 /** Returns the stored term, or looks it up in the WAL, because 3.4 members do not store it. */
 function findTerm(log: CopiedLog, index: number, stored: number | undefined): number {
   const term = stored ?? log.termAt(index);
@@ -343,10 +358,13 @@ function apply(entry: Entry, membership: MembershipStore): void {
 
 const firstTermSnapshot = /^0{15}1-[0-9a-f]{16}\.snap$/;
 
-/** A cheap test of the file names only. `isJustRestored` must confirm a positive result. */
+/** A cheap test of the snapshots only. `isJustRestored` must confirm a positive result. */
 export async function looksJustRestored({ wal, snap }: MemberPaths): Promise<boolean> {
   const [logs, snapshots] = await Promise.all([namesIn(wal, ".wal"), namesIn(snap, ".snap")]);
-  return logs.length === 1 && snapshots.length === 1 && firstTermSnapshot.test(snapshots[0]!);
+  if (logs.length !== 1) return false;
+  if (snapshots.length > 0) return snapshots.length === 1 && firstTermSnapshot.test(snapshots[0]!);
+  const marks = await readSnapshotMarks(hostDisk(), { dir: wal, clock: new RealClock() }).catch(() => []);
+  return marks.at(-1)?.term === firstTerm;
 }
 
 async function namesIn(path: string, suffix: string): Promise<string[]> {
