@@ -171,7 +171,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   "server/api/http": ["platform/host", "wire/protobuf", "wire/grpc", "wire/http", "store/v2store", "server/core"],
   "server/api": ["platform/host", "wire/protobuf", "wire/http2", "wire/grpc", "wire/http", "store/auth", "server/core"],
   "server/limits-file": ["platform/reload", "platform/config", "server/api"],
-  "server/service": ["platform/host", "platform/config", "platform/tls", "store/wal", "client/light", "server/peer"],
+  "server/service": ["platform/host", "platform/config", "platform/tls", "client/light", "server/peer"],
   "server/certs": [
     "platform/config",
     "platform/dial",

@@ -52,7 +52,7 @@ export async function startServer<Outcome>(
       allowExit();
       throw error;
     }
-    const reason = formatStartFailure(error, settings.dataDir);
+    const reason = formatStartFailure(error);
     log ??= new Log({ clock, format: settings.logFormat, journalStream: env.JOURNAL_STREAM });
     log.logger(caller).fatal("cannot start", { error: reason });
     log.flushNow();

@@ -12,11 +12,19 @@ type Phase =
   | { readonly kind: "restarting"; readonly fault: DataFault }
   | { readonly kind: "stopping"; readonly stopped: Promise<void> };
 
+/** What the watchdog and a stop need from a member that has begun to serve. */
+interface Service {
+  isAlive(): boolean;
+  savePeersFile(): Promise<void>;
+}
+
 /** How a member's process ends: it is stopped, it restarts for a repair, or it fails. */
 export class Lifecycle {
   readonly #clock: Clock;
   readonly #log: Log;
   #phase: Phase = { kind: "starting" };
+  /** It outlasts the phase `serving`. */
+  #service: Service | undefined;
 
   constructor(clock: Clock, log: Log) {
     this.#clock = clock;
@@ -25,13 +33,17 @@ export class Lifecycle {
 
   readonly isStarting = (): boolean => this.#phase.kind === "starting";
 
-  served(): void {
+  /** For the watchdog. A start may wait for other members for any length of time. */
+  readonly isAlive = (): boolean => this.#service?.isAlive() ?? true;
+
+  served(service: Service): void {
+    this.#service = service;
     if (this.isStarting()) this.#phase = { kind: "serving" };
   }
 
   /** Runs `shutDown` once. */
-  stop(shutDown: () => Promise<void>): Promise<void> {
-    if (this.#phase.kind !== "stopping") this.#phase = { kind: "stopping", stopped: shutDown() };
+  stop(shutDown: (service: Service | undefined) => Promise<void>): Promise<void> {
+    if (this.#phase.kind !== "stopping") this.#phase = { kind: "stopping", stopped: shutDown(this.#service) };
     return this.#phase.stopped;
   }
 

@@ -73,10 +73,25 @@ export function runMember(
   });
 }
 
-async function serve(
-  resolution: RunResolution,
-  { clock, log, environment }: { readonly clock: Clock; readonly log: Log; readonly environment: UnitEnvironment },
-): Promise<void> {
+interface StartDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly environment: UnitEnvironment;
+}
+
+type ProcessParts = Readonly<Awaited<ReturnType<typeof prepareProcess>>>;
+type MemberParts = Readonly<Awaited<ReturnType<typeof openParts>>>;
+
+/** The steps of a start. From `handleStops` on, a stop or a repair may overtake them: see `Lifecycle`. */
+async function serve(resolution: RunResolution, deps: StartDeps): Promise<void> {
+  const parts = await openParts(resolution, await prepareProcess(resolution, deps));
+  handleStops(parts);
+  await serveClients(parts);
+}
+
+/** Sets up everything that does not depend on the data directory. */
+async function prepareProcess(resolution: RunResolution, deps: StartDeps) {
+  const { clock, log, environment } = deps;
   const { settings } = resolution;
   const logger = log.logger("server/startup/run-member.ts");
   describeStart(resolution, logger);
@@ -94,9 +109,9 @@ async function serve(
   // The service may have been a proxy until this restart.
   if (process.env.LISTEN_FDNAMES) new SocketStore(process.env, logger).releaseUnused();
   const fault = takeInheritedFault();
-  let isAlive = (): boolean => true;
+  const lifecycle = new Lifecycle(clock, log);
   // After a restart for a repair, systemd still considers this process ready and expects watchdog pings.
-  if (fault !== undefined) notify.startWatchdog(() => isAlive());
+  if (fault !== undefined) notify.startWatchdog(lifecycle.isAlive);
   const metrics = createMetrics(settings);
   const audit = openAuditLog(settings, { log, clock, metrics });
   const limits =
@@ -104,8 +119,13 @@ async function serve(
       ? undefined
       : await watchLimitsFile(settings.limitsFile, { clock, logger: log.logger("limits-file") });
   if (settings.heartbeatIntervalMs > stallCheckMsMax) watchEventLoop(clock, metrics.stages);
-  const lifecycle = new Lifecycle(clock, log);
-  const { fatal } = lifecycle;
+  return { ...deps, settings, logger, unitFiles, notify, fault, lifecycle, metrics, audit, limits };
+}
+
+/** Finds the cluster, binds the listeners, locks the data directory and starts raft. */
+async function openParts(resolution: RunResolution, parts: ProcessParts) {
+  const { settings, clock, log, logger, unitFiles, notify, fault, metrics } = parts;
+  const { fatal } = parts.lifecycle;
   const isNew = await checkDataDir(settings, { clock, logger });
   // The settings for a first start would bootstrap a second cluster.
   if (isNew && fault !== undefined) {
@@ -148,9 +168,16 @@ async function serve(
   });
   certs?.start({ member: running.member, tls });
   describeMember(log, running.member);
-  let savePeersFile: (() => Promise<void>) | undefined;
-  const stop = (): Promise<void> => lifecycle.stop(shutDown);
-  const shutDown = async (): Promise<void> => {
+  return { ...parts, disks, profiler, traces, certs, tls, listeners, lock, moved, probes, running };
+}
+
+/** Ends the process on a signal, when the member is removed, or for a repair. */
+function handleStops(parts: MemberParts): void {
+  const { settings, log, logger, notify, lifecycle, limits, traces, certs, tls, listeners, lock, running } = parts;
+  const { fatal } = lifecycle;
+  const stop = (): Promise<void> => lifecycle.stop((service) => shutDown(service?.savePeersFile));
+  // This is not the reverse order of the start: clients go first, and peers stay until leadership is transferred.
+  const shutDown = async (savePeersFile?: () => Promise<void>): Promise<void> => {
     notify.stopping("stopping");
     await listeners.close(stopGraceMs);
     limits?.stop();
@@ -177,6 +204,12 @@ async function serve(
   void running.repairDue?.then((due) =>
     lifecycle.restart(due, () => Promise.allSettled([listeners.close(0), running.stop()])),
   );
+}
+
+/** Waits until the member has joined its cluster, and then accepts clients. */
+async function serveClients(parts: MemberParts): Promise<void> {
+  const { settings, environment, clock, log, logger, notify, lifecycle, metrics, audit, limits } = parts;
+  const { disks, profiler, traces, certs, tls, listeners, moved, probes, running } = parts;
   const { member } = running;
   const readMachine = () => readMachineFacts(disks);
   const conditions = new MemberConditions({
@@ -233,11 +266,10 @@ async function serve(
       logger.warn("cannot finish updating the URLs of moved members", { error: String(error) });
     });
   }
-  lifecycle.served();
+  const savePeersFile = maintainPeersFile(settings, { member, clock, logger });
+  lifecycle.served({ isAlive: () => member.status.isAlive, savePeersFile });
   notify.ready(statusLine(status));
-  savePeersFile = maintainPeersFile(settings, { member, clock, logger });
-  isAlive = () => member.status.isAlive;
-  notify.startWatchdog(isAlive);
+  notify.startWatchdog(lifecycle.isAlive);
   // packaging/save-bytecode.mjs waits for this, as all code of a start has run by now.
   channel("etcd:ready").publish(undefined);
 }
