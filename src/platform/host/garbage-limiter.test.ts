@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GarbageLimiter, v8Heap } from "./garbage-limiter.ts";
+import { GarbageLimiter, SlackTrimmer, v8Heap } from "./garbage-limiter.ts";
 
 const mib = 2 ** 20;
 
@@ -50,6 +50,24 @@ test("memory that V8 has freed by itself is returned to the kernel, once", () =>
   limiter.poll();
   limiter.poll();
   assert.deepEqual([heap.collections, heap.trims], [[], 1]);
+});
+
+test("with ample memory, only pages that stay free are trimmed, and native memory only once", () => {
+  const state = { free: 0, native: 10 * mib, trims: 0 };
+  const trimmer = new SlackTrimmer({
+    slackBytes: () => state.free + state.native,
+    trim: () => Object.assign(state, { free: 0, trims: state.trims + 1 }),
+  });
+  const countTrims = (change: Partial<typeof state>, polls: number): number => {
+    Object.assign(state, change, { trims: 0 });
+    for (let n = 0; n < polls; n++) trimmer.poll();
+    return state.trims;
+  };
+  for (const free of [64 * mib, 0, 64 * mib, 0]) assert.equal(countTrims({ free }, 5), 0);
+  assert.equal(countTrims({ free: 256 * mib }, 6), 1);
+  assert.equal(countTrims({ native: 200 * mib }, 60), 1);
+  assert.equal(countTrims({ native: 10 * mib }, 60), 0);
+  assert.equal(countTrims({ free: 40 * mib }, 60), 1);
 });
 
 test("V8 frees buffers that were used for a while before they take a quarter of the limit", () => {

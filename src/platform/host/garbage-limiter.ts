@@ -4,6 +4,7 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { adaptHeapHeadroom } from "./heap-headroom.ts";
 import { memoryLimitBytes } from "./memory.ts";
+import { readAnonymousBytes } from "./memory-pressure.ts";
 
 interface Heap {
   /** Returns the size of all objects and buffers, including garbage. */
@@ -78,6 +79,51 @@ export class GarbageLimiter {
   }
 }
 
+/** Memory that is free only between two collections is needed again soon, so it must stay free for several polls. */
+const slack = { bytesMax: 32 << 20, polls: 6, pollMs: 5_000 };
+
+interface Allocator extends Pick<Heap, "trim"> {
+  /** Returns the resident memory that V8 does not account for: free pages of malloc, and native allocations. */
+  slackBytes(): number;
+}
+
+/**
+ * glibc returns only the end of its heap to the kernel, so a process keeps the size of its peak, such as the raft log
+ * for a member that was down. This trims the heap when much of it has stayed free.
+ */
+export class SlackTrimmer {
+  readonly #allocator: Allocator;
+  /** The lowest slack since the last trim. Trimming cannot return that part. */
+  #baseBytes: number;
+  #pollsAbove = 0;
+
+  constructor(allocator: Allocator) {
+    this.#allocator = allocator;
+    this.#baseBytes = allocator.slackBytes();
+  }
+
+  poll(): void {
+    const bytes = this.#allocator.slackBytes();
+    this.#baseBytes = Math.min(this.#baseBytes, bytes);
+    this.#pollsAbove = bytes - this.#baseBytes > slack.bytesMax ? this.#pollsAbove + 1 : 0;
+    if (this.#pollsAbove < slack.polls) return;
+    this.#allocator.trim();
+    this.#baseBytes = this.#allocator.slackBytes();
+    this.#pollsAbove = 0;
+  }
+}
+
+function glibcAllocator(): Allocator {
+  const trim = mallocTrim();
+  return {
+    slackBytes() {
+      const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics();
+      return readAnonymousBytes() - heap - buffers;
+    },
+    trim: () => trim?.(),
+  };
+}
+
 let running: GarbageLimiter | undefined;
 
 /**
@@ -96,6 +142,8 @@ export function limitGarbage(): void {
   const limitBytes = memoryLimitBytes();
   if (limitBytes >= ampleMemoryBytes) {
     adaptHeapHeadroom();
+    const trimmer = new SlackTrimmer(glibcAllocator());
+    setInterval(() => trimmer.poll(), slack.pollMs).unref();
     return;
   }
   const limiter = new GarbageLimiter(v8Heap(), limitBytes);

@@ -29,7 +29,7 @@ export function hasSpareMemory(): boolean {
 }
 
 /** Returns 0 if there is no procfs, or no free descriptor to read it with. */
-function readAnonymousBytes(): number {
+export function readAnonymousBytes(): number {
   try {
     return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync("/proc/self/status", "latin1"))?.[1] ?? 0);
   } catch {

@@ -84,7 +84,9 @@ export class MemberRuntime {
   #stopped = false;
 
   /** Each component is created after those it needs. Events that concern several of them go through `#dispatcher`. */
-  constructor(options: MemberOptions, deps: RuntimeDeps) {
+  constructor(options: MemberOptions, given: RuntimeDeps) {
+    // Only raft gets the entries, so that they are freed when it compacts its log.
+    const deps = { ...given, log: { ...given.log, persisted: { ...given.log.persisted, entries: [] } } };
     const { clock, log, logger, state, metrics } = deps;
     const { memberId: ownId } = log.identity;
     this.#options = options;
@@ -95,7 +97,7 @@ export class MemberRuntime {
     state.backend.onDiskFull((error) => this.#disk.full("store", error));
     this.#removal = new Removal(clock, logger);
     this.#appliedWait = new AppliedWait(clock, log.persisted.applied);
-    this.#raft = createRaft(options, deps);
+    this.#raft = createRaft(options, given);
     this.#loop = new RaftLoop({ raft: this.#raft, wal: log.wal, clock, logger });
     this.#barrier = this.#createBarrier();
     this.#peers = this.#createPeers();

@@ -219,6 +219,16 @@ test("a log replaced by a leader's snapshot meanwhile is not changed", async () 
   assert.equal(deps.base, 500, "the next one is due ten entries behind the leader's");
 });
 
+test("a large log is dropped with the first entry after a member has caught up", async () => {
+  const { apply, deps } = makeWorld({ entryBytes: mib / 8, snapshotEntries: 10_000 });
+  await apply(1_000);
+  await apply(1_001);
+  assert.equal(deps.base, 0);
+  deps.replicated = 1_001;
+  await apply(1_002);
+  assert.equal(deps.base, 1_002 - 16);
+});
+
 test("four times as much is kept for a lagging member, but only while memory is spare", async () => {
   const { apply, deps } = makeWorld({ entryBytes: mib, snapshotEntries: 1_000, bytesMax: 20 * mib });
   const countKeptAt = (index: number) => apply(index).then(() => index - deps.base);

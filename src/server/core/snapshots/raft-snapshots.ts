@@ -50,6 +50,8 @@ const aloneEntries = 1_000;
  * needs no snapshot. Entries are dropped in steps of the same size.
  */
 const tailShare = 1 / 128;
+/** A larger log is dropped once a member has caught up. In a quiet cluster, the next step may be days away. */
+const backlogBytesMin = 16 << 20;
 /** A snapshot is also due after entries of this size, which bounds the time and the memory of a start. */
 const snapshotBytes = 32 << 20;
 /** With spare memory, the log may grow to this multiple of `logBytesMax`. A snapshot would send all data again. */
@@ -76,6 +78,8 @@ export class RaftSnapshots {
   #bytesAtSnapshot = 0;
   /** The smallest size of the in-memory log since the entries that all members have were last dropped. */
   #bytesAtTrim = 0;
+  /** The last entry that would then have been dropped if no member lagged. */
+  #backlogIndex = 0;
   /** Measured at each such step, as it takes system calls. */
   #hasSpareMemory = false;
 
@@ -161,8 +165,11 @@ export class RaftSnapshots {
     }
     const tailBytes = logBytesMax * tailShare;
     this.#bytesAtTrim = Math.min(this.#bytesAtTrim, raft.logBytes);
-    if (raft.logBytes > this.#bytesAtTrim + tailBytes) {
-      this.#forget(position, Math.min(alone ? position.index : raft.replicatedIndex, raft.indexBefore(tailBytes)));
+    const unneeded = alone ? position.index : Math.min(position.index, raft.replicatedIndex);
+    const isCaughtUp = raft.logBytes > backlogBytesMin && unneeded >= this.#backlogIndex;
+    if (isCaughtUp || raft.logBytes > this.#bytesAtTrim + tailBytes) {
+      this.#backlogIndex = raft.indexBefore(tailBytes);
+      this.#forget(position, Math.min(unneeded, this.#backlogIndex));
       this.#bytesAtTrim = raft.logBytes;
       this.#hasSpareMemory = raft.logBytes > logBytesMax / 2 && hasSpareMemory?.() === true;
     }

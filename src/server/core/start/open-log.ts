@@ -53,7 +53,8 @@ export async function openMemberLog(
   deps: Pick<MemberDeps, "disk" | "clock" | "logger" | "metrics" | "sha1"> & Pick<LogPlace, "found">,
   dirs: MemberDirs,
 ): Promise<OpenedLog> {
-  const { disk, metrics } = deps;
+  // The WAL keeps the callbacks below. They must not refer to `deps`, which has all entries that were inspected.
+  const { disk, metrics, clock } = deps;
   const place = {
     ...deps,
     walDir: dirs.wal,
@@ -62,7 +63,7 @@ export async function openMemberLog(
       metrics.etcd.etcd_disk_wal_write_bytes_total.inc(bytes);
       metrics.etcd.etcd_disk_wal_write_duration_seconds.observe(durationMs / 1000);
       if (durable) metrics.etcd.etcd_disk_wal_fsync_duration_seconds.observe(durationMs / 1000);
-      metrics.stages.took("fsync", durationMs, deps.clock.monotonicMs());
+      metrics.stages.took("fsync", durationMs, clock.monotonicMs());
     },
     onSave: ({ encodeMs, writeMs }: SnapshotSave) => {
       metrics.etcd.etcd_debugging_snap_save_marshalling_duration_seconds.observe(encodeMs / 1000);

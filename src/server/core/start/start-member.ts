@@ -38,10 +38,11 @@ export async function startMember(
   });
   const load: RuntimeDeps["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
   const { log: found, loaded } = await openData(options, { ...deps, dirs, storeFiles, load });
-  const { backend } = loaded;
+  // No closure may refer to `loaded`: it would keep that state in memory after a snapshot has replaced it.
+  const { backend, membership } = loaded;
   const { identity } = found;
   const cluster = new Cluster({
-    membership: loaded.membership,
+    membership,
     identity,
     expected: expectedMembers(identity, options, deps.sha1),
     ownVersion: options.version,
@@ -58,7 +59,7 @@ export async function startMember(
     storePath: dirs.store,
     logger,
     v2State: () => cluster.v2State(),
-    members: () => loaded.membership.members(),
+    members: () => membership.members(),
   });
   await repair?.journal.finish();
   const log =
