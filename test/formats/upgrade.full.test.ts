@@ -1,10 +1,11 @@
-// Goal: what docs/how-to/upgrade.md says about release 1.0, whose data format is 2. Method: the real release is built
-// from this repository's history, and members change between it and the programs under test.
+// Goal: what docs/how-to/upgrade.md says about releases 1.0, whose data format is 2, and 1.1. Method: the real releases
+// are built from this repository's history, and members change between them and the programs under test.
 import assert from "node:assert/strict";
 import { renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { before, test } from "node:test";
-import { buildRelease, lastFormat2Commit } from "../../scripts/upstream/build-release.ts";
+import { buildRelease, firstFormat3Commit, lastFormat2Commit } from "../../scripts/upstream/build-release.ts";
+import { applianceVersion } from "../../src/platform/base/index.ts";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
@@ -109,6 +110,33 @@ test("a cluster is upgraded from 1.0 and rolled back, one member at a time, whil
     await later.finish();
     await assertSameData(cluster, ["before", "upgraded"]);
   }));
+
+test("a cluster is upgraded from 1.1 and rolled back without a repair, while clients write", async () => {
+  const previous = await buildRelease(firstFormat3Commit);
+  await withCluster([previous, previous, previous], async (cluster) => {
+    const first = cluster.members[0]!;
+    await addUsers(new UserClient(first.client), { root: [] });
+    const users: string[] = [];
+    for (const program of [undefined, previous]) {
+      users.push(`user${users.length}`);
+      await writeAllKinds(first, users.at(-1)!);
+      const load = await Load.start(cluster, { seed: testSeed });
+      for (const member of cluster.members) {
+        await load.goesOn();
+        await restart(cluster, { member, program, logs: "ready to serve client requests" });
+        // A later release learns from this whether all members support a feature.
+        const probe = await (await fetch(`${member.peerUrl}/raft/probing`)).text();
+        assert.equal(JSON.parse(probe).traits.release, program === undefined ? applianceVersion : "1.1.0");
+        // Each release leads followers of the other.
+        await cluster.moveLeader(member);
+      }
+      await load.goesOn();
+      await load.finish();
+      await assertSameData(cluster, users);
+    }
+    for (const { log } of cluster.members) assert.doesNotMatch(log, /damaged|rebuilt the backend/);
+  });
+});
 
 test("a cluster of both releases handles alarms, new members and restarts, whichever release leads", () =>
   withCluster([release, undefined, undefined], async (cluster) => {
