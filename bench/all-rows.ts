@@ -1,3 +1,4 @@
+import { rows as adverseRows } from "./cluster/adverse.ts";
 import { clusterRows } from "./cluster/rows.ts";
 import { everydayRows } from "./everyday/rows.ts";
 import { rows as fleetRows } from "./fleet/rows.ts";
@@ -23,4 +24,5 @@ export const allRows: readonly Row[] = [
   proxyRows,
   fleetRows,
   clusterRows,
+  adverseRows,
 ].flat();

@@ -22,18 +22,18 @@ const { values, tokens } = parseArgs({
     seed: { type: "string", default: "1" },
     /** A factor for the number of keys in the steady loads: 1 is 50,000 pods. */
     scale: { type: "string", default: "1" },
-    /** The duration of the steady loads. */
-    seconds: { type: "string", default: "60" },
+    /** The duration of the steady loads. At scale 1, the appliance begins to rewrite segments after about 160 s. */
+    seconds: { type: "string", default: "240" },
   },
 });
 
-const other = tokens.find((token) => token.kind === "option" && token.name !== "write" && token.name !== "json");
+const other = tokens.find((token) => token.kind === "option" && !["write", "json", "rounds"].includes(token.name));
 if (values.write && other?.kind === "option") {
   console.error(`--write always measures the same rows in the same way; run it without ${other.rawName}`);
   process.exit(2);
 }
 
-function parsePositive(option: "scale" | "seconds"): number {
+function parsePositive(option: "scale" | "seconds" | "rounds"): number {
   const number = Number(values[option]);
   if (number > 0 && Number.isFinite(number)) return number;
   console.error(`Cannot use --${option} ${values[option]}; expected a number above 0`);
@@ -41,12 +41,12 @@ function parsePositive(option: "scale" | "seconds"): number {
 }
 
 const publishedRounds = 3;
-const rounds = values.rounds === undefined ? undefined : Number(values.rounds);
+const rounds = values.rounds === undefined ? undefined : Math.ceil(parsePositive("rounds"));
 
 export const options = {
   ...values,
   brief: values.brief || values.write,
-  rounds: values.write ? publishedRounds : rounds,
+  rounds: values.write ? (rounds ?? publishedRounds) : rounds,
   seed: Number(values.seed),
   scale: parsePositive("scale"),
   seconds: parsePositive("seconds"),

@@ -32,7 +32,9 @@ function describeConditions(): string {
   const versions = `Appliance ${applianceVersion} and upstream etcd ${upstreamVersion()}`;
   const gibibytes = Math.round(totalmem() / 2 ** 30);
   const day = new Date().toISOString().slice(0, 10);
-  return `${versions}, measured on ${day}.\nMachine: ${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${gibibytes} GiB.`;
+  const { rounds } = options;
+  const how = rounds === undefined ? "" : rounds === 1 ? ", once per row" : `, as the median of ${rounds} rounds`;
+  return `${versions}, measured on ${day}${how}.\nMachine: ${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${gibibytes} GiB.`;
 }
 
 function figuresOf(outcome: Outcome): object {

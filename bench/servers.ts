@@ -15,7 +15,7 @@ export type ServerKind = "upstream" | "appliance";
 /** ETCD_APPLIANCE selects another build to compare with. */
 const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
 /** The program built by `npm run upstream`. */
-const builtVersion = "3.6.16";
+const builtVersion = "3.7.4";
 const upstreamProgram =
   process.env.ETCD_UPSTREAM ??
   process.env.ETCD_OFFICIAL ??
@@ -35,6 +35,8 @@ export interface ClusterOptions {
   readonly dataParent?: string;
   /** For a member's number, a command that replaces itself with the program that follows it. */
   readonly launcher?: (member: number) => readonly string[];
+  /** For a member's peer port, the port at which the others reach it. @default the same */
+  readonly routePeer?: (port: number) => Promise<number>;
   /** Called with every process when it is started, and with the member's number from 0 on. */
   readonly started?: (pid: number, member: number) => void;
 }
@@ -43,6 +45,7 @@ interface Place {
   readonly name: string;
   /** For clients, members, and clients with TLS. */
   readonly ports: readonly [number, number, number];
+  readonly advertisedPeerPort: number;
   readonly hasPeerTls: boolean;
   readonly dataParent: string;
 }
@@ -53,6 +56,7 @@ export class Server {
   readonly port: number;
   readonly securePort: number;
   readonly peerUrl: string;
+  readonly #listenPeerUrl: string;
   readonly #dir: string;
   #clusterFlags: readonly string[] = [];
   #hasTls = false;
@@ -60,11 +64,13 @@ export class Server {
   #started: (pid: number) => void = () => undefined;
   #child: ChildProcess | undefined;
 
-  private constructor(kind: ServerKind, { name, ports, hasPeerTls, dataParent }: Place) {
+  private constructor(kind: ServerKind, { name, ports, advertisedPeerPort, hasPeerTls, dataParent }: Place) {
     this.kind = kind;
     this.name = name;
     this.port = ports[0];
-    this.peerUrl = `${hasPeerTls ? "https" : "http"}://127.0.0.1:${ports[1]}`;
+    const peerHost = `${hasPeerTls ? "https" : "http"}://127.0.0.1`;
+    this.peerUrl = `${peerHost}:${advertisedPeerPort}`;
+    this.#listenPeerUrl = `${peerHost}:${ports[1]}`;
     this.securePort = ports[2];
     this.#dir = mkdtempSync(join(dataParent, `etcd-bench-${kind}-`));
   }
@@ -94,6 +100,7 @@ export class Server {
       hasPeerTls = false,
       dataParent = tmpdir(),
       launcher = () => [],
+      routePeer,
       started,
     }: ClusterOptions,
   ): Promise<Server[]> {
@@ -102,7 +109,8 @@ export class Server {
     const servers: Server[] = [];
     for (let n = 0; n < members; n++) {
       const ports = [await reservePort(), await reservePort(), await reservePort()] as const;
-      servers.push(new Server(kind, { name: `member-${n}`, ports, hasPeerTls, dataParent }));
+      const advertisedPeerPort = (await routePeer?.(ports[1])) ?? ports[1];
+      servers.push(new Server(kind, { name: `member-${n}`, ports, advertisedPeerPort, hasPeerTls, dataParent }));
     }
     const cluster = servers.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
     for (const [n, server] of servers.entries()) {
@@ -130,7 +138,7 @@ export class Server {
         `--data-dir=${this.dataDir}`,
         `--listen-client-urls=${client}${this.#hasTls ? `,https://127.0.0.1:${this.securePort}` : ""}`,
         `--advertise-client-urls=${client}`,
-        `--listen-peer-urls=${this.peerUrl}`,
+        `--listen-peer-urls=${this.#listenPeerUrl}`,
         `--initial-advertise-peer-urls=${this.peerUrl}`,
         "--quota-backend-bytes=8589934592",
         ...this.#clusterFlags,

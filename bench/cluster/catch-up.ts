@@ -1,8 +1,8 @@
 // A member that was down: how long it takes to catch up, and the others' throughput meanwhile.
 import { performance } from "node:perf_hooks";
+import { setTimeout as sleep } from "node:timers/promises";
 import { runLoad } from "../load/closed-loop.ts";
 import { PacedLoad } from "../load/paced-load.ts";
-import { SteadyLoad } from "../load/steady-load.ts";
 import type { Measured } from "../measured.ts";
 import { paths, putMessage } from "../messages.ts";
 import { type Cluster, waitForCatchUp } from "./cluster.ts";
@@ -31,18 +31,30 @@ export interface CatchUp {
 
 export async function catchUp(cluster: Cluster, missed: Missed): Promise<CatchUp> {
   const { leader, away, load } = await leaveBehind(cluster, missed);
-  const steady = await SteadyLoad.start({ ...load, message: (n) => putMessage(n % 10_000) });
+  const stopper = new AbortController();
+  let acknowledged = 0;
+  const steady = runLoad({
+    ...load,
+    requests: Number.POSITIVE_INFINITY,
+    message: (n) => putMessage(n % 10_000),
+    signal: stopper.signal,
+    onResponse: (isSuccess) => (isSuccess ? acknowledged++ : stopper.abort()),
+  });
+  const measureRate = async (work: Promise<void>): Promise<number> => {
+    const [fromMs, before] = [performance.now(), acknowledged];
+    await Promise.race([work, steady]);
+    if (stopper.signal.aborted) throw new Error("A put failed");
+    return ((acknowledged - before) * 1000) / (performance.now() - fromMs);
+  };
   const usageBefore = cluster.usage();
-  const perSecondBefore = await during(steady, sleep(beforeMs));
+  const perSecondBefore = await measureRate(sleep(beforeMs));
   const startedMs = performance.now();
-  const perSecondMeanwhile = await during(
-    steady,
-    away.run().then(() => waitForCatchUp(away, leader)),
-  );
+  const perSecondMeanwhile = await measureRate(away.run().then(() => waitForCatchUp(away, leader)));
   const seconds = (performance.now() - startedMs) / 1000;
   const usage = cluster.usage();
-  const perSecondAfter = await during(steady, sleep(afterMs));
-  await steady.stop();
+  const perSecondAfter = await measureRate(sleep(afterMs));
+  stopper.abort();
+  await steady;
   const cpuSeconds = usage.cpuSeconds - usageBefore.cpuSeconds;
   const used = { cpuSeconds, rssBytes: usage.rssBytes };
   return {
@@ -86,16 +98,4 @@ export async function catchUpAtPace(cluster: Cluster, missed: Missed, perSecond:
   const cpuSeconds = usage.cpuSeconds - usageBefore.cpuSeconds;
   const used = { ...latencies, cpuSeconds, rssBytes: usage.rssBytes };
   return { seconds: { ...used, value: seconds }, keptPercent: { ...used, value: answeredPercent } };
-}
-
-function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
-}
-
-async function during(load: SteadyLoad, work: Promise<void>): Promise<number> {
-  const startedMs = performance.now();
-  const acknowledged = load.acknowledged;
-  await work;
-  if (load.failed > 0) throw new Error(`${load.failed} puts failed`);
-  return ((load.acknowledged - acknowledged) * 1000) / (performance.now() - startedMs);
 }

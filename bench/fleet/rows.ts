@@ -5,11 +5,11 @@ import { readMetrics } from "../../src/admin/server-metrics.ts";
 import { eventually } from "../../test/support/cluster/eventually.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { quantile } from "../load/closed-loop.ts";
+import { pace } from "../load/pace.ts";
 import type { Measured } from "../measured.ts";
 import { ProxyProcess } from "../proxy.ts";
 import { type Row, sharedRun } from "../row.ts";
 import type { ServerKind } from "../servers.ts";
-import { pace } from "../steady/pace.ts";
 import { sumUsage, usageSince } from "../usage.ts";
 import { Application } from "./application.ts";
 

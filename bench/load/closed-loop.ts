@@ -13,6 +13,9 @@ interface Requests {
   readonly requests: number;
   /** Concurrent requests over all connections. */
   readonly concurrency: number;
+  /** Ends the load early. Running requests still complete. */
+  readonly signal?: AbortSignal;
+  readonly onResponse?: (isSuccess: boolean) => void;
 }
 
 export interface Load extends Connections, Requests {}
@@ -43,30 +46,32 @@ export async function runLoad(load: Load): Promise<LoadResult> {
 
 /** Keeps `concurrency` requests running until `requests` have completed. */
 export async function runLoadOn(clients: readonly H2Client[], load: Requests): Promise<LoadResult> {
-  const latencies = new Float64Array(load.requests);
+  const latenciesMs: number[] = [];
   let sent = 0;
-  let done = 0;
   let failed = 0;
   const startMs = performance.now();
   await new Promise<void>((resolve) => {
     const next = (client: H2Client): void => {
-      if (sent >= load.requests) return;
+      if (sent >= load.requests || load.signal?.aborted) {
+        if (latenciesMs.length === sent) resolve();
+        return;
+      }
       const n = sent++;
       const sentMs = performance.now();
       client.request(load.message(n), ({ answered }) => {
-        latencies[done++] = performance.now() - sentMs;
+        latenciesMs.push(performance.now() - sentMs);
         if (!answered) failed++;
-        if (done === load.requests) resolve();
-        else next(client);
+        load.onResponse?.(answered);
+        next(client);
       });
     };
     for (let lane = 0; lane < load.concurrency; lane++) next(clients[lane % clients.length]!);
   });
   const seconds = (performance.now() - startMs) / 1000;
-  latencies.sort();
+  const latencies = Float64Array.from(latenciesMs).sort();
   return {
     seconds,
-    requestsPerSecond: load.requests / seconds,
+    requestsPerSecond: sent / seconds,
     p50Ms: quantile(latencies, 0.5),
     p99Ms: quantile(latencies, 0.99),
     failed,

@@ -1,6 +1,7 @@
 import { performance } from "node:perf_hooks";
-import { quantile } from "./closed-loop.ts";
-import { H2Client } from "./h2-client.ts";
+import { openClients, quantile } from "./closed-loop.ts";
+import type { H2Client } from "./h2-client.ts";
+import { pace } from "./pace.ts";
 
 export interface PacedLoadOptions {
   /** Endpoints; connections are distributed round-robin. */
@@ -19,35 +20,24 @@ export interface PacedResult {
   readonly answeredPercent: number;
 }
 
-/** Interval at which due requests are sent. */
-const tickMs = 1;
-
-/**
- * Sends a fixed number of requests per second, regardless of their results, until it is stopped. Latency is measured
- * from the moment at which a request was due: a stalled server cannot hide behind requests that were not sent.
- */
+/** Sends gRPC requests with `pace`, regardless of their results, until it is stopped. */
 export class PacedLoad {
   failed = 0;
   #latencies: number[] = [];
-  #sent = 0;
-  #open = 0;
-  #stopped: (() => void) | undefined;
   readonly #load: PacedLoadOptions;
   readonly #clients: readonly H2Client[];
-  readonly #startMs = performance.now();
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopper = new AbortController();
+  readonly #running: Promise<unknown>;
 
   private constructor(clients: readonly H2Client[], load: PacedLoadOptions) {
     this.#clients = clients;
     this.#load = load;
-    this.#timer = setInterval(() => this.#sendDue(), tickMs);
+    const endless = { perSecond: load.perSecond, seconds: Number.POSITIVE_INFINITY, signal: this.#stopper.signal };
+    this.#running = pace(endless, (n, dueMs) => this.#send(n, dueMs));
   }
 
   static async start(load: PacedLoadOptions): Promise<PacedLoad> {
-    const opening = Array.from({ length: load.connections }, (_, n) =>
-      H2Client.open(load.ports[n % load.ports.length]!, load),
-    );
-    return new PacedLoad(await Promise.all(opening), load);
+    return new PacedLoad(await openClients(load), load);
   }
 
   /** Statistics of the requests completed during `work`. */
@@ -66,28 +56,18 @@ export class PacedLoad {
 
   /** Resolves when all running requests have completed. */
   async stop(): Promise<void> {
-    clearInterval(this.#timer);
-    if (this.#open > 0) {
-      await new Promise<void>((resolve) => {
-        this.#stopped = resolve;
-      });
-    }
+    this.#stopper.abort();
+    await this.#running;
     for (const client of this.#clients) client.close();
   }
 
-  #sendDue(): void {
-    const { perSecond, message } = this.#load;
-    const nowMs = performance.now();
-    for (;;) {
-      const dueMs = this.#startMs + (this.#sent * 1000) / perSecond;
-      if (dueMs > nowMs) return;
-      const n = this.#sent++;
-      this.#open++;
-      this.#clients[n % this.#clients.length]!.request(message(n), ({ answered }) => {
+  #send(n: number, dueMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#clients[n % this.#clients.length]!.request(this.#load.message(n), ({ answered }) => {
         this.#latencies.push(performance.now() - dueMs);
         if (!answered) this.failed++;
-        if (--this.#open === 0) this.#stopped?.();
+        resolve();
       });
-    }
+    });
   }
 }

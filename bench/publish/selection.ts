@@ -70,6 +70,23 @@ export const publishedGroups: readonly Group[] = [
     ],
   },
   {
+    title: "Distant members and a busy host",
+    entries: [
+      { name: "distant: p99 of puts", title: "50 ms between members: p99 of puts" },
+      { name: "distant: p99 of linearizable reads", title: "50 ms between members: p99 of reads" },
+      { name: "busy host: p99 of puts", title: "Busy host: p99 of puts" },
+      { name: "busy host: p99 of linearizable reads", title: "Busy host: p99 of reads" },
+    ],
+  },
+  {
+    title: "A fleet of ten proxies",
+    entries: [
+      { name: "fleet: members' CPU time, steady", title: "Fleet: CPU time of the members" },
+      { name: "fleet: gRPC bytes that members send", title: "Fleet: bytes that the members send" },
+      { name: "fleet: p99 from a put to its event", title: "Fleet: p99 from a put to its event" },
+    ],
+  },
+  {
     title: "Proxy and command line",
     entries: [
       { name: "proxy: puts 256 B, 100 concurrent", title: "Puts of 256 B through a proxy, 100 clients" },

@@ -28,8 +28,8 @@ async function createRepository(t: TestContext) {
   };
 }
 
-test("at most 25 rows are published, and the benchmark has each of them", () => {
-  assert.ok(entries.length <= 25);
+test("at most 32 rows are published, and the benchmark has each of them", () => {
+  assert.ok(entries.length <= 32);
   assert.equal(outcomesWith(1).length, entries.length);
 });
 

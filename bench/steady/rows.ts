@@ -65,11 +65,21 @@ function findObstacle(medium: Medium): string | undefined {
   return isTmpfs ? `${path} is a tmpfs; set TMPDIR to a directory on a disk` : undefined;
 }
 
+/** A run without rewrites understates the bytes that the appliance writes, so it is not published. */
+function reportRewrites(title: string, { segments: { filled, replaced } }: SteadyFigures): void {
+  const text = `${title}: garbage collection replaced ${replaced} of the first ${filled} segments`;
+  if (options.write && replaced === 0) throw new Error(text);
+  console.error(text);
+}
+
 function rowsOf(title: string, createTraffic: () => Traffic): Row[] {
   return (["tmpfs", "disk"] as const).flatMap((medium) => {
     const ofRun = sharedRun(async (kind) => {
       const server = (await Server.startCluster(kind, { members: 1, flags: [], dataParent: directories[medium] }))[0]!;
-      return runTraffic(server, { traffic: createTraffic(), seconds: options.seconds }).finally(() => server.remove());
+      const run = { traffic: createTraffic(), seconds: options.seconds };
+      const found = await runTraffic(server, run).finally(() => server.remove());
+      if (kind === "appliance") reportRewrites(title, found);
+      return found;
     });
     return figures[medium].map(
       ({ name, value, ...row }): Row => ({

@@ -1,12 +1,12 @@
 // Fills one member, sends it steady traffic with compactions, and kills it.
-import { readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { LightClient } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { fetchStatus } from "../cluster/cluster.ts";
+import { pace } from "../load/pace.ts";
 import type { Server } from "../servers.ts";
 import { readWrittenBytes, type Usage, usageSince } from "../usage.ts";
-import { pace } from "./pace.ts";
 import type { Call, Flow, Traffic } from "./traffic.ts";
 import { Watcher } from "./watcher.ts";
 
@@ -30,6 +30,8 @@ export interface SteadyFigures {
   /** The size of the data that is not compacted, as the member reports it. */
   readonly inUseBytes: number;
   readonly restartSeconds: number;
+  /** How many segments the appliance had after it was filled, and how many of those garbage collection replaced. */
+  readonly segments: { readonly filled: number; readonly replaced: number };
 }
 
 interface Run {
@@ -43,6 +45,7 @@ export async function runTraffic(server: Server, run: Run): Promise<SteadyFigure
   const watchers: Watcher[] = [];
   try {
     await fill(call, run.traffic);
+    const filled = listSegments(server);
     const start = { prefix: run.traffic.prefix, revision: await fetchRevision(call) };
     while (watchers.length < run.traffic.watchers) watchers.push(await Watcher.start(server.port, start));
     const { result: latenciesMs, ...cost } = await measureCost(server, () => runFlows(call, run));
@@ -52,12 +55,18 @@ export async function runTraffic(server: Server, run: Run): Promise<SteadyFigure
     await server.kill();
     const diskBytes = measureDirectory(server.dataDir);
     const walBytes = measureDirectory(join(server.dataDir, "member/wal"));
+    const segments = { filled: filled.length, replaced: filled.filter((path) => !existsSync(path)).length };
     client.close();
-    return { ...cost, latenciesMs, diskBytes, walBytes, inUseBytes, restartSeconds: await server.run() };
+    return { ...cost, segments, latenciesMs, diskBytes, walBytes, inUseBytes, restartSeconds: await server.run() };
   } finally {
     for (const watcher of watchers) watcher.close();
     client.close();
   }
+}
+
+function listSegments({ dataDir }: Server): string[] {
+  const names = readdirSync(dataDir, { recursive: true, encoding: "utf8" });
+  return names.filter((name) => name.endsWith(".seg")).map((name) => join(dataDir, name));
 }
 
 async function fill(call: Call, { keys, create }: Traffic): Promise<void> {

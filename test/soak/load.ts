@@ -1,8 +1,8 @@
 // The steady Kubernetes traffic of the benchmarks, as a user and through the proxy. Every write is checked.
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
+import { pace } from "../../bench/load/pace.ts";
 import { kubernetesTraffic } from "../../bench/steady/kubernetes.ts";
-import { pace } from "../../bench/steady/pace.ts";
 import type { Call, Traffic } from "../../bench/steady/traffic.ts";
 import { Client } from "../../src/client/library/index.ts";
 import { ClientError, LightClient } from "../../src/client/light/index.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { pace } from "../../bench/steady/pace.ts";
+import { pace } from "../../bench/load/pace.ts";
 import { processUsage } from "../../bench/usage.ts";
 import { lastRecorded } from "../admin/backup/recording.ts";
 import { type Host, hangTimeout } from "../lifecycle/host.ts";
