@@ -1,4 +1,5 @@
 // Opens a client for the duration of an operation, and closes it afterwards.
+
 import {
   type CallOptions,
   ClientError,
@@ -7,6 +8,7 @@ import {
   LightClient,
   type UnaryCaller,
 } from "../client/light/index.ts";
+import { errorMessage } from "../platform/base/index.ts";
 import { AdminError, type AdminErrorKind, invalidArgument } from "./error.ts";
 
 /** How to reach a cluster. */
@@ -66,7 +68,7 @@ function openClient<C>(open: () => C): C {
   try {
     return open();
   } catch (error) {
-    throw invalidArgument((error as Error).message, { cause: error });
+    throw invalidArgument(errorMessage(error), { cause: error });
   }
 }
 

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { ClientError, formatUpstreamError, Status as StatusCode } from "../client/light/index.ts";
+import { errorMessage } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
 import { WaitNotes } from "./waiting.ts";
 
@@ -29,7 +30,7 @@ export async function pollUntil<T>({ what, timeoutMs, poll }: PollOptions<T>): P
       } catch (error) {
         if (error instanceof AdminError && error.kind !== "unreachable" && error.kind !== "authentication") throw error;
         if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
-        notes.reason = error instanceof ClientError ? formatUpstreamError(error) : (error as Error).message;
+        notes.reason = error instanceof ClientError ? formatUpstreamError(error) : errorMessage(error);
       }
       if (performance.now() > deadlineMs) {
         const seconds = Math.round(timeoutMs / 1_000);

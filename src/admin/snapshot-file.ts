@@ -1,7 +1,9 @@
 // A snapshot file is a member's database followed by its 32-byte SHA-256 (etcd: client/v3/snapshot).
 // It gets its name only when it is complete, checked and durable.
+
 import { createHash } from "node:crypto";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";
+import { errorMessage } from "../platform/base/index.ts";
 import { type Account, actAs, findOwnerOfName, hostDisk, makeNamesDurable } from "../platform/host/index.ts";
 
 const sumBytes = 32;
@@ -98,5 +100,7 @@ async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
 
 /** Reduces Node's message, such as `ENOSPC: no space left on device, write`, to the description that Go prints. */
 function describeErrno(error: unknown): string {
-  return (error as Error).message.replace(/^E[A-Z0-9]+: /, "").replace(/, \w+( '.*')?$/, "");
+  return errorMessage(error)
+    .replace(/^E[A-Z0-9]+: /, "")
+    .replace(/, \w+( '.*')?$/, "");
 }

@@ -1,11 +1,13 @@
 // The `etcd` entry point of the container image. Prepares the container, then execs the server under the same process
 // ID.
+
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { LightClient } from "../client/light/index.ts";
 import { isLoopback, parseDialAddress } from "../platform/address/index.ts";
+import { sleep } from "../platform/base/index.ts";
 import { ConfigError, type RunResolution, resolveSettings, type Settings } from "../platform/config/index.ts";
 import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
 import {
@@ -150,7 +152,7 @@ async function withRetries<Result>(attempt: () => Promise<Result>): Promise<Resu
     } catch (error) {
       if (clock.monotonicMs() > endMs) throw error;
       logger.info("the cluster does not accept this member yet", { error: String(error) });
-      await new Promise<void>((resolve) => clock.after(joinRetryMs, resolve));
+      await sleep(clock, joinRetryMs);
     }
   }
 }

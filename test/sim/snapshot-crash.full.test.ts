@@ -21,7 +21,13 @@ import {
 import { testMessage } from "../../src/raft/testing/test-message.ts";
 import { noPeers, type RunningMember, startMember } from "../../src/server/core/index.ts";
 import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
-import { bytesOf, type Found, fillRandomly, inPieces, openLive } from "../../src/server/core/testing/random-state.ts";
+import {
+  bytesOf,
+  fillRandomly,
+  inPieces,
+  openLive,
+  type RandomState,
+} from "../../src/server/core/testing/random-state.ts";
 import { sentFiles } from "../../src/server/core/testing/sent-files.ts";
 import type { PeerHandler, SnapshotFormat } from "../../src/server/peer/index.ts";
 import { encodeV2State, initialMembers } from "../../src/store/membership/index.ts";
@@ -69,7 +75,7 @@ async function leadersSnapshot(format: SnapshotFormat): Promise<Sent> {
   };
 }
 
-async function imageOf({ live }: Found, confState: ConfState): Promise<Buffer> {
+async function imageOf({ live }: RandomState, confState: ConfState): Promise<Buffer> {
   const snapshot = await live.backend.snapshot();
   const image = await planStoreImage({ snapshot, confState, clock: new EagerClock() });
   const body = await bytesOf(image.chunks());
@@ -77,7 +83,7 @@ async function imageOf({ live }: Found, confState: ConfState): Promise<Buffer> {
   return body;
 }
 
-async function filesOf({ live }: Found, snapshot: Snapshot): Promise<Buffer> {
+async function filesOf({ live }: RandomState, snapshot: Snapshot): Promise<Buffer> {
   await live.store.runCompaction();
   const ahead = live.backend.sealedSegments();
   const files = await live.backend.checkpoint();

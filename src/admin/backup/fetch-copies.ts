@@ -1,7 +1,9 @@
 // Downloads the copies that a restore needs and the backup directory lacks.
+
 import { createReadStream } from "node:fs";
 import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { errorMessage } from "../../platform/base/index.ts";
 import { type Account, actAs, hostDisk, makeNamesDurable, pathExists, replaceFile } from "../../platform/host/index.ts";
 import { type Backup, handOverBackups, markerName, parseBackups, prepareBackupDirectory } from "./backup-directory.ts";
 import { backupStem, type ChangeFileName, parseChangeFileName } from "./change-file.ts";
@@ -134,7 +136,7 @@ async function* downloadChain(chain: readonly Piece[], fetch: Fetch & { scratch:
     for (const [n, result] of (await Promise.allSettled(chain.slice(at, at + count).map(downloadPiece))).entries()) {
       if (result.status === "rejected") {
         const revision = chain[at + n - 1]?.revision ?? parseChangeFileName(chain[0]!.file)!.firstRevision - 1;
-        throw new Error(`${(result.reason as Error).message}; --revision ${revision} does not need this copy`, {
+        throw new Error(`${errorMessage(result.reason)}; --revision ${revision} does not need this copy`, {
           cause: result.reason,
         });
       }

@@ -1,9 +1,11 @@
 // Records everything that is written to the cluster after the newest backup, from whichever member has a quorum, until
 // it is aborted. A watch does not report users, roles or alarms: those come from the backup.
+
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { Client } from "../../client/core/index.ts";
 import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
+import { errorMessage } from "../../platform/base/index.ts";
 import { becomeAccount, nameProcess, tryLock } from "../../platform/host/index.ts";
 import type { Reporter } from "../reporter.ts";
 import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
@@ -135,7 +137,7 @@ class Recorder {
   }
 
   async #fail(what: string, error: unknown): Promise<void> {
-    const failure = `${what}: ${error instanceof ClientError ? formatUpstreamError(error) : (error as Error).message}`;
+    const failure = `${what}: ${error instanceof ClientError ? formatUpstreamError(error) : errorMessage(error)}`;
     if (failure === this.#failure) return;
     this.#failure = failure;
     this.#options.reporter.warn(failure);
@@ -221,7 +223,7 @@ class Recorder {
       try {
         await this.#copier.copy(await findTarget());
       } catch (error) {
-        copyFailure = (error as Error).message;
+        copyFailure = errorMessage(error);
         reporter.warn(`cannot copy changes: ${copyFailure}`);
       }
       if (!signal.aborted) await this.#status.update({ copyFailure });

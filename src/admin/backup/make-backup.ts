@@ -3,6 +3,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { errorMessage } from "../../platform/base/index.ts";
 import { actAs, asOwnerOfName, tryLock } from "../../platform/host/index.ts";
 import type { TestRestore } from "../../store/datadir/index.ts";
 import { AdminError } from "../error.ts";
@@ -130,7 +131,7 @@ async function copyBackups(
     const { Copier } = await import("./copier.ts");
     return await unlessAborted(new Copier({ copies, directory: path, owner, staged }).copy(target), signal);
   } catch (error) {
-    failure = (error as Error).message;
+    failure = errorMessage(error);
     throw new Error(`${saved.name} is saved, but not copied: ${failure}`, { cause: error });
   } finally {
     await actAs(owner, () => writeCopyFailure(path, failure));

@@ -1,5 +1,6 @@
 // The files for node_exporter's textfile collector: one of the backups, one of the recorder. Everything except the last
 // run is read from the directory, so that a failed run does not forget the last success.
+import { errorMessage } from "../../platform/base/index.ts";
 import { asOwnerOfName, replaceFile } from "../../platform/host/index.ts";
 import type { Backup } from "./backup-directory.ts";
 import type { RecorderState } from "./state-files.ts";
@@ -88,6 +89,6 @@ export async function writeMetricsFile(path: string, text: string): Promise<void
   try {
     await asOwnerOfName(path, () => replaceFile(path, text, { mode: fileMode }));
   } catch (error) {
-    throw new Error(`cannot write ${path}: ${(error as Error).message}`, { cause: error });
+    throw new Error(`cannot write ${path}: ${errorMessage(error)}`, { cause: error });
   }
 }

@@ -8,6 +8,7 @@ import type { LookupFunction } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { unbracketHost } from "../../platform/address/index.ts";
+import { errorMessage } from "../../platform/base/index.ts";
 import { createServiceAgent, type Environment, findHttpProxy } from "../../platform/dial/index.ts";
 import { CertificateError, type TrustStore } from "../../platform/x509/index.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
@@ -191,7 +192,7 @@ export class S3Store implements CopyStore {
         const isAdjusted = error instanceof S3Error && this.#adjustTo(error);
         const isTransient = error instanceof S3Error ? error.isTransient : !(error instanceof CertificateError);
         if (!(isAdjusted || isTransient) || count === attemptsMax) {
-          throw new Error(`${this.place}: ${(error as Error).message}`, { cause: error });
+          throw new Error(`${this.place}: ${errorMessage(error)}`, { cause: error });
         }
         if (isAdjusted) continue;
       }

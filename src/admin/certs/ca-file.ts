@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { errorMessage } from "../../platform/base/index.ts";
 import { type DataDirLock, pathExists, readTrusted, tryLock } from "../../platform/host/index.ts";
 import { AdminError, ioFailure } from "../error.ts";
 import { type CaState, parseCaState } from "./ca-state.ts";
@@ -43,7 +44,7 @@ export class CaFile {
       text = (await readTrusted(this.path)).toString();
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw ioFailure(`cannot read ${this.path}: ${(cause as Error).message}`, { cause });
+      throw ioFailure(`cannot read ${this.path}: ${errorMessage(cause)}`, { cause });
     }
     try {
       return parseCaState(text);
@@ -73,7 +74,7 @@ export class CaFile {
       }
     } catch (cause) {
       if (cause instanceof AdminError) throw cause;
-      throw ioFailure(`cannot use ${directory}: ${(cause as Error).message}`, { cause });
+      throw ioFailure(`cannot use ${directory}: ${errorMessage(cause)}`, { cause });
     }
   }
 

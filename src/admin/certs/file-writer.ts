@@ -2,6 +2,7 @@
 
 import { lchown } from "node:fs/promises";
 import { dirname } from "node:path";
+import { errorMessage } from "../../platform/base/index.ts";
 import {
   type Account,
   asOwnerOfName,
@@ -69,7 +70,7 @@ export class FileWriter {
       await this.#asOwner(dirname(path), () => replaceFile(path, content, { mode, owner }));
       return true;
     } catch (cause) {
-      throw ioFailure(`cannot write ${path}: ${(cause as Error).message}`, { cause });
+      throw ioFailure(`cannot write ${path}: ${errorMessage(cause)}`, { cause });
     }
   }
 

@@ -12,7 +12,7 @@ import { editSettings } from "../settings/machine-config.ts";
 import { addLearnerStep, addMemberStep, recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
-import { addressSettings, findLocalMember, type Own, parsePort } from "./local-member.ts";
+import { addressSettings, findLocalMember, type LocalMember, parsePort } from "./local-member.ts";
 import { filesStep, pathOf, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
@@ -88,16 +88,16 @@ async function planAdditions(access: ClusterAccess, options: GrowOptions): Promi
 
 const names = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name).join(", ");
 
-interface OwnGrown {
-  readonly grown: Grown;
-  readonly own: Own;
+interface LocalGrowth {
+  readonly grown: GrowthPlan;
+  readonly own: LocalMember;
 }
 
-interface Grown {
+interface GrowthPlan {
   readonly isSecure: boolean;
   /** The current members, except learners that an interrupted run added and that have not started. */
   readonly members: readonly MemberReport[];
-  readonly own: Own | undefined;
+  readonly own: LocalMember | undefined;
   /** The new address of this machine's member, if its peer URL is on loopback. */
   readonly ownAddress: string | undefined;
   readonly files: readonly JoinFile[];
@@ -106,8 +106,8 @@ interface Grown {
 
 async function plannedCluster(
   { address: givenAddress, dataDir, hosts, ports }: GrowOptions,
-  { members, own }: Pick<Grown, "members" | "own">,
-): Promise<Grown> {
+  { members, own }: Pick<GrowthPlan, "members" | "own">,
+): Promise<GrowthPlan> {
   const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
   checkPorts(ports);
   const hidden = members.find(({ peerUrls }) => loopbackHosts.has(urlHost(peerUrls[0]!)) && !areAllLocal(hosts));
@@ -176,7 +176,7 @@ async function sourceAddress(host: string): Promise<string> {
   });
 }
 
-function growNotes({ initialCluster, members, own, ownAddress }: Grown): string[] {
+function growNotes({ initialCluster, members, own, ownAddress }: GrowthPlan): string[] {
   const others = members.filter(({ name }) => name !== own?.member.name);
   const settings = `ETCD_INITIAL_CLUSTER=${initialCluster} ETCD_INITIAL_CLUSTER_STATE=existing`;
   return [
@@ -196,7 +196,7 @@ function growNotes({ initialCluster, members, own, ownAddress }: Grown): string[
 async function ownSettingsStep(
   { settingsFile: file }: GrowOptions,
   access: ClusterAccess,
-  { grown, own: { member } }: OwnGrown,
+  { grown, own: { member } }: LocalGrowth,
 ): Promise<Step> {
   const config = await editSettings(file, ownSettings(grown, member, file));
   return {
@@ -215,13 +215,13 @@ async function ownSettingsStep(
  * Whether a new member has joined. If so, address changes must not be rolled back: the members need them to reach each
  * other.
  */
-async function hasGrown(access: ClusterAccess, { files }: Grown): Promise<boolean> {
+async function hasGrown(access: ClusterAccess, { files }: GrowthPlan): Promise<boolean> {
   const members = await access.members();
   return members.some(({ name }) => files.some((file) => file.name === name));
 }
 
 function ownSettings(
-  { initialCluster, isSecure, ownAddress }: Grown,
+  { initialCluster, isSecure, ownAddress }: GrowthPlan,
   { clientUrls, name, peerUrls }: MemberReport,
   file: string,
 ): ReadonlyMap<string, string> {
@@ -240,7 +240,7 @@ function ownSettings(
 async function reachableStep(
   options: GrowOptions,
   access: ClusterAccess,
-  { grown, own: { member } }: OwnGrown,
+  { grown, own: { member } }: LocalGrowth,
 ): Promise<Step> {
   const { isSecure, ownAddress } = grown;
   const restarter = await createRestarter(options);

@@ -3,6 +3,7 @@
 
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { errorMessage } from "../../platform/base/index.ts";
 import { decodeFileText } from "../../platform/config/index.ts";
 import { type MovedPeers, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { filesIn } from "../certs/holder-files.ts";
@@ -83,7 +84,7 @@ export async function writeJoinFile(path: string, file: AnyJoinFile): Promise<vo
     await replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`, { mode: fileMode });
     recordChange(`${path} is written`);
   } catch (error) {
-    throw ioFailure(`cannot write ${path}: ${(error as Error).message}`);
+    throw ioFailure(`cannot write ${path}: ${errorMessage(error)}`);
   }
 }
 
@@ -99,7 +100,7 @@ export async function readJoinFile(path: string): Promise<AnyJoinFile> {
   try {
     file = JSON.parse(text) as AnyJoinFile;
   } catch (error) {
-    throw wrong((error as Error).message);
+    throw wrong(errorMessage(error));
   }
   if (![1, 2, 3].includes(file?.format)) throw wrong("its format is unknown");
   const reason = validateFile(file);

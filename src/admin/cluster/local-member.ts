@@ -129,7 +129,7 @@ async function systemctl(
 
 // Which member the settings of this machine belong to.
 
-export interface Own {
+export interface LocalMember {
   readonly member: MemberReport;
   readonly settings: HostSettings;
 }
@@ -138,7 +138,7 @@ export interface Own {
 export async function findLocalMember(
   settingsFile: string,
   members: readonly MemberReport[],
-): Promise<Own | undefined> {
+): Promise<LocalMember | undefined> {
   const settings = await readHostSettings(settingsFile);
   const member = members.find(({ name }) => name === settings?.name);
   if (settings === undefined || member === undefined) return undefined;

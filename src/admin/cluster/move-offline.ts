@@ -6,7 +6,7 @@ import { stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
-import type { ClusterMember } from "../../platform/base/index.ts";
+import { type ClusterMember, errorMessage } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { actAs, isRoot, type MovedPeers, movedPeersMarker } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
@@ -84,7 +84,7 @@ async function recordedMembers(settings: Settings, hosts: readonly Host[]): Prom
       } catch (error) {
         // The member may be starting: retry.
         if (error instanceof DataInUseError) throw error;
-        const text = `cannot read the members of the cluster: ${(error as Error).message}`;
+        const text = `cannot read the members of the cluster: ${errorMessage(error)}`;
         throw new AdminError(text, { cause: error });
       }
     },

@@ -8,7 +8,7 @@ import { editSettings } from "../settings/machine-config.ts";
 import { recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { toJoinPlan } from "./join-file.ts";
-import { addressSettings, findLocalMember, type Own } from "./local-member.ts";
+import { addressSettings, findLocalMember, type LocalMember } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
 import { filesStep, joinInstructions } from "./machine-files.ts";
 import { buildMoves, type Move, orderMoves } from "./move-order.ts";
@@ -27,7 +27,7 @@ interface MoveOptions extends JoinFileOptions, RestarterOptions {
 interface Context {
   readonly options: MoveOptions;
   readonly access: ClusterAccess;
-  readonly own: Own | undefined;
+  readonly own: LocalMember | undefined;
   readonly restarter: Restarter;
 }
 

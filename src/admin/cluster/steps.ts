@@ -1,5 +1,6 @@
 // A cluster operation is planned as a list of steps, which run in order and are rolled back on failure.
 
+import { errorMessage } from "../../platform/base/index.ts";
 import { runAsChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
@@ -56,7 +57,7 @@ async function rollBack(done: readonly Step[], reporter: Reporter): Promise<void
       const result = await undo(reporter);
       if (result !== undefined) reporter.warn(`Rolled back: ${result}`);
     } catch (error) {
-      reporter.warn(`Cannot roll back "${text}": ${(error as Error).message}`);
+      reporter.warn(`Cannot roll back "${text}": ${errorMessage(error)}`);
     }
   }
 }

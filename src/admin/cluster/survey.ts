@@ -84,14 +84,14 @@ function toLogEnd({ lastIndex, lastTerm }: Pick<PeerState, "lastIndex" | "lastTe
   return { term: lastTerm, index: lastIndex };
 }
 
-type Found = Pick<Survivor, "has" | "upstreamVersion">;
+type ProbeOutcome = Pick<Survivor, "has" | "upstreamVersion">;
 
-function fromPeerState(state: PeerState): Found {
+function fromPeerState(state: PeerState): ProbeOutcome {
   return { has: toLogEnd(state), upstreamVersion: undefined };
 }
 
-async function probeMember({ id, peerUrls }: ClusterMember, tls: PeerTls): Promise<Found> {
-  let found: Found = { has: "lost", upstreamVersion: undefined };
+async function probeMember({ id, peerUrls }: ClusterMember, tls: PeerTls): Promise<ProbeOutcome> {
+  let found: ProbeOutcome = { has: "lost", upstreamVersion: undefined };
   for (const peerUrl of peerUrls) {
     const state = await queryPeerState(tls, peerUrl);
     if (state === "silent") continue;

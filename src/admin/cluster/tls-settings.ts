@@ -5,7 +5,7 @@ import { classifyListeners, type EtcdUrl, type Settings } from "../../platform/c
 import { AdminError } from "../error.ts";
 import { usesDiscovery } from "../init/operator-settings.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
-import type { Own } from "./local-member.ts";
+import type { LocalMember } from "./local-member.ts";
 
 /** Every port serves both schemes. The advertised client URLs stay, because plain clients may follow them. */
 export function addTlsUrls(settings: Settings, members: readonly ListedMember[]): ConfValues {
@@ -39,7 +39,7 @@ export function isMovingToTls(settings: Settings): boolean {
 }
 
 /** A member that joins or moves would serve only one scheme. @throws {AdminError} */
-export function rejectDuringTlsMove(own: Own | undefined): void {
+export function rejectDuringTlsMove(own: LocalMember | undefined): void {
   if (own === undefined || !isMovingToTls(own.settings.settings)) return;
   throw new AdminError("the cluster is moving to TLS: complete that first, with etcdctl cluster enable-tls --finish");
 }

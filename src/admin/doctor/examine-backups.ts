@@ -3,7 +3,7 @@
 import type { Stats } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { Finding } from "../../platform/base/index.ts";
+import { errorMessage, type Finding } from "../../platform/base/index.ts";
 import { describeBackup, isSnapshotName, parseBackups, readDoubt } from "../backup/backup-directory.ts";
 import { clockErrorMsMax } from "../backup/limits.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
@@ -30,7 +30,7 @@ export async function examineBackups(
   try {
     if (path !== "" || (await statIfExists(serviceDirectory))) return await examinePath(path || serviceDirectory, now);
   } catch (error) {
-    return [finding("backup-unreadable", about, { reason: (error as Error).message, setting })];
+    return [finding("backup-unreadable", about, { reason: errorMessage(error), setting })];
   }
   return [finding("backup-not-configured", about, { setting })];
 }

@@ -14,7 +14,7 @@ import type { MachineConfig } from "../settings/machine-config.ts";
 import type { Joined } from "./join-cluster.ts";
 import { isBootstrapVariable } from "./operator-settings.ts";
 import { clusterSettings, joinSettings, type Plan, proxySettings, serviceFile, singleSettings } from "./plan.ts";
-import { isSecure, type Secured, secureNewCluster } from "./secure-cluster.ts";
+import { isSecure, secureNewCluster, type TlsSetup } from "./secure-cluster.ts";
 
 export const kindDescriptions = {
   single: "a single member",
@@ -78,7 +78,7 @@ interface Installed {
   /** The path of the old file's copy. */
   readonly kept: string | undefined;
   /** Undefined unless certificates were issued. */
-  readonly secured: Secured | undefined;
+  readonly secured: TlsSetup | undefined;
   /** Paths of the settings files for other machines, by member name. */
   readonly otherFiles: ReadonlyMap<string, string>;
   /** Further findings, about the service's account and sandbox. */

@@ -4,7 +4,7 @@ import { shellQuote } from "../../platform/base/index.ts";
 import { findUnitName } from "../service.ts";
 import { quotedValue } from "../settings/edit-conf.ts";
 import { type ClusterPlan, clusterSettings, type Plan, url } from "./plan.ts";
-import type { Secured } from "./secure-cluster.ts";
+import type { TlsSetup } from "./secure-cluster.ts";
 
 interface Written {
   readonly plan: Plan;
@@ -16,7 +16,7 @@ interface Written {
   /** Endpoints of the cluster to join. */
   readonly endpoints: string;
   /** Undefined without TLS. */
-  readonly secured: Secured | undefined;
+  readonly secured: TlsSetup | undefined;
 }
 
 export function nextSteps(written: Written): string[] {

@@ -2,6 +2,7 @@
 // joining member must already have its own.
 
 import { basename, join } from "node:path";
+import { errorMessage } from "../../platform/base/index.ts";
 import { makeDurableDirectory, pathExists, replaceFile } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { Distributor } from "../certs/distributor.ts";
@@ -21,7 +22,7 @@ import type { JoinPlan, Place, Plan } from "./plan.ts";
 /** With authentication, the CN is the user name. */
 const operator = { name: "root", kind: "client", hosts: [] } as const;
 
-export interface Secured {
+export interface TlsSetup {
   /** Variables for upstream's etcdctl, separated by spaces: `ETCDCTL_CACERT=...`. */
   readonly credentials: string;
   /** Commands that copy files to the other machines, by name. */
@@ -37,7 +38,7 @@ interface NewCluster extends CertPaths {
 }
 
 /** @throws {AdminError} */
-export async function secureNewCluster(config: MachineConfig, options: NewCluster): Promise<Secured> {
+export async function secureNewCluster(config: MachineConfig, options: NewCluster): Promise<TlsSetup> {
   const { settingsFile: file, now, otherConfs } = options;
   const host = describeHost(await readMemberSettings(config), certificateDirectory(file));
   const holders = host.members.map(
@@ -77,7 +78,7 @@ async function writeConf(path: string, text: string): Promise<void> {
     await makeDurableDirectory(join(path, ".."), { mode: 0o700 });
     await replaceFile(path, text, { mode: 0o640 });
   } catch (error) {
-    throw ioFailure(`cannot write ${path}: ${(error as Error).message}`);
+    throw ioFailure(`cannot write ${path}: ${errorMessage(error)}`);
   }
 }
 
@@ -90,7 +91,7 @@ export async function secureJoining({
   name,
   address,
   certificates,
-}: Pick<JoinPlan, "name" | "address" | "certificates">): Promise<(Secured & { readonly tls: PeerTls }) | undefined> {
+}: Pick<JoinPlan, "name" | "address" | "certificates">): Promise<(TlsSetup & { readonly tls: PeerTls }) | undefined> {
   if (certificates === undefined) return undefined;
   const files = filesIn(certificates, name);
   const { cert, key } = files.pairs[0]!;

@@ -1,7 +1,7 @@
 // The members of a restored cluster: which they are, and their entry in the settings.
 
 import { isSameUrlList } from "../../platform/address/index.ts";
-import type { ListedMember } from "../../platform/base/index.ts";
+import { errorMessage, type ListedMember } from "../../platform/base/index.ts";
 import { parseInitialCluster, type Settings } from "../../platform/config/index.ts";
 import { invalidArgument } from "../error.ts";
 import { usesDiscovery } from "../init/operator-settings.ts";
@@ -21,7 +21,7 @@ export function parseMembers(text: string): ListedMember[] {
   try {
     return toRestored(parseInitialCluster(text));
   } catch (error) {
-    throw invalidArgument(`--initial-cluster: ${(error as Error).message}`, { cause: error });
+    throw invalidArgument(`--initial-cluster: ${errorMessage(error)}`, { cause: error });
   }
 }
 

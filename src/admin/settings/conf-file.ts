@@ -2,6 +2,7 @@
 
 import { link, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { errorMessage } from "../../platform/base/index.ts";
 import {
   type FileOptions,
   hostDisk,
@@ -83,7 +84,7 @@ export async function writeOther(directory: string, name: string, text: string):
 }
 
 function failure(what: string, path: string, cause: unknown): AdminError {
-  return ioFailure(`${what} ${path}: ${(cause as Error).message}`, { cause });
+  return ioFailure(`${what} ${path}: ${errorMessage(cause)}`, { cause });
 }
 
 /** Returns the text of the shipped etcd.conf with these settings enabled. All others stay commented out. */

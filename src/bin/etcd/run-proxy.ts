@@ -4,7 +4,7 @@ import { mkdir, readFile } from "node:fs/promises";
 import { METHODS } from "node:http";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { type Clock, type Logger, proxyConditionCatalog, type Timer } from "../../platform/base/index.ts";
+import { type Clock, type Logger, proxyConditionCatalog, sleep, type Timer } from "../../platform/base/index.ts";
 import type { RunResolution, Settings } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import {
@@ -124,7 +124,7 @@ async function serve(
       notify.stopping("stopping");
       void (async () => {
         await Promise.all(listeners.map((listener) => listener.close()));
-        if (sockets.isAvailable) await new Promise<void>((resolve) => clock.after(lastRequestsMs, resolve));
+        if (sockets.isAvailable) await sleep(clock, lastRequestsMs);
         await proxy.stop(stopGraceMs);
         renewer?.stop();
         tls.stop();

@@ -9,7 +9,7 @@ import {
   backupVariablePrefix,
   parseCopySettings,
 } from "../../admin/backup/settings.ts";
-import { humanBytes } from "../../platform/base/index.ts";
+import { errorMessage, humanBytes } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -117,7 +117,7 @@ function readSettings({ flags, io }: CliInvocation): BackupSettings {
     try {
       flags.set(name, text);
     } catch (error) {
-      throw badArguments(`${variable}: ${(error as Error).message}`, { cause: error });
+      throw badArguments(`${variable}: ${errorMessage(error)}`, { cause: error });
     }
   }
   const metricsFile = flags.text("metrics-file");

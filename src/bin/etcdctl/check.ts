@@ -9,6 +9,7 @@ import {
   prefixRange,
   type UnaryCaller,
 } from "../../client/light/index.ts";
+import { errorMessage } from "../../platform/base/index.ts";
 import {
   badArguments,
   badInput,
@@ -174,7 +175,7 @@ async function residentBytes(clientOptions: ClientOptions, { stdout }: CliIo, wh
     const bytes = metrics.get(residentMemory);
     if (bytes !== undefined && bytes > 0) return bytes;
   } catch (error) {
-    reason = `fetch error: ${(error as Error).message}`;
+    reason = `fetch error: ${errorMessage(error)}`;
   }
   stdout.write(`${reason}\nFAIL: Could not read ${residentMemory} ${when} the put operations.\n`);
   throw new QuietExit(exitCodes.error);

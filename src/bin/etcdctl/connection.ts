@@ -12,7 +12,7 @@ import {
   tlsOfFlags,
   type UnaryCaller,
 } from "../../client/light/index.ts";
-import { formatGoDuration, redactFlagValue } from "../../platform/base/index.ts";
+import { errorMessage, formatGoDuration, redactFlagValue } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -116,7 +116,7 @@ async function discovered(domain: string, serviceName: string): Promise<string[]
   try {
     return (await findClientRecords(domain, serviceName)).map(formatRecordUrl);
   } catch (error) {
-    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+    throw new CliError(exitCodes.error, errorMessage(error), { cause: error });
   }
 }
 

@@ -1,6 +1,6 @@
 import { type KeyChange, readKeyHistory } from "../../admin/history/key-history.ts";
 import { type Writer, Writers } from "../../admin/history/writers.ts";
-import { escapeControls } from "../../platform/base/index.ts";
+import { errorMessage, escapeControls } from "../../platform/base/index.ts";
 import {
   asciiTable,
   badArguments,
@@ -44,7 +44,7 @@ async function readLines(
   try {
     await writers.readFile(path);
   } catch (error) {
-    const text = `cannot read --audit-log: ${(error as Error).message}`;
+    const text = `cannot read --audit-log: ${errorMessage(error)}`;
     throw new CliError(exitCodes.error, text, { cause: error });
   }
 }

@@ -1,5 +1,5 @@
 import { type KeyRange, prefixRange } from "../../client/light/index.ts";
-import { goBase64 } from "../../platform/base/index.ts";
+import { errorMessage, goBase64 } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -127,7 +127,7 @@ function parseRevision(text: string): bigint {
   try {
     return parseGoInt(text, 10);
   } catch (error) {
-    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+    throw new CliError(exitCodes.error, errorMessage(error), { cause: error });
   }
 }
 
@@ -235,7 +235,7 @@ function parseLeaseId(text: string): bigint {
   try {
     return parseGoInt(text, 16);
   } catch (error) {
-    throw badArguments(`bad lease ID (${(error as Error).message}), expecting ID in Hex`);
+    throw badArguments(`bad lease ID (${errorMessage(error)}), expecting ID in Hex`);
   }
 }
 

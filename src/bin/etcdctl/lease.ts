@@ -1,4 +1,4 @@
-import { goBase64, goJsonString } from "../../platform/base/index.ts";
+import { errorMessage, goBase64, goJsonString } from "../../platform/base/index.ts";
 import {
   badArguments,
   type CliInvocation,
@@ -44,7 +44,7 @@ function ttlOperand(args: readonly string[]): bigint {
   try {
     return parseGoInt(args[0]!, 10);
   } catch (error) {
-    const text = `bad TTL (${(error as Error).message})`;
+    const text = `bad TTL (${errorMessage(error)})`;
     throw badArguments(text, { cause: error });
   }
 }
@@ -178,7 +178,7 @@ function leaseOperand(args: readonly string[], missing: string): bigint {
   try {
     return parseGoInt(args[0]!, 16);
   } catch (error) {
-    const text = `bad lease ID arg (${(error as Error).message}), expecting ID in Hex`;
+    const text = `bad lease ID arg (${errorMessage(error)}), expecting ID in Hex`;
     throw badArguments(text, { cause: error });
   }
 }

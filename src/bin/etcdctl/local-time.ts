@@ -1,6 +1,8 @@
 // Gets local time offsets from the program `date`, because Node can disagree with the system. Node ignores a POSIX rule
 // in TZ, takes no daylight saving time from a zone file that TZ names, and has its own zone database.
+
 import { execFileSync } from "node:child_process";
+import { errorMessage } from "../../platform/base/index.ts";
 import { badArguments, type CliIo } from "../../platform/cli/index.ts";
 
 type Environment = CliIo["env"];
@@ -16,7 +18,7 @@ export function readOffsetMs(atMs: number, env: Environment): number {
     if (Number.isNaN(Date.parse(shown))) throw new Error(`date printed ${JSON.stringify(shown)}`);
     return Date.parse(shown) - seconds * 1_000;
   } catch (cause) {
-    const [reason] = (cause as Error).message.split("\n");
+    const [reason] = errorMessage(cause).split("\n");
     throw badArguments(`cannot determine the local time: ${reason}; add Z or an offset to the time`, { cause });
   }
 }

@@ -1,6 +1,6 @@
 import { withCaller, withEndpoint } from "../../admin/connection.ts";
 import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
-import { etcdErrors } from "../../platform/base/index.ts";
+import { errorMessage, etcdErrors } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -95,7 +95,7 @@ function targetOperand(args: readonly string[]): bigint {
   try {
     return parseGoUint(args[0]!, 16);
   } catch (error) {
-    throw badArguments((error as Error).message, { cause: error });
+    throw badArguments(errorMessage(error), { cause: error });
   }
 }
 
@@ -155,7 +155,7 @@ export async function migrate({ flags, io }: CliInvocation): Promise<void> {
     const migrate = () => migrateV2Keys({ dataDir, leavesOutTtls }, memberTools(io));
     await actAs(await findDataOwner(dataDir), migrate);
   } catch (error) {
-    throw new CliError(exitCodes.error, error instanceof Error ? error.message : String(error));
+    throw new CliError(exitCodes.error, errorMessage(error));
   }
   io.stdout.write("finished transforming keys\n");
 }

@@ -1,5 +1,5 @@
 import { includesUrl, parseUrl } from "../../platform/address/index.ts";
-import { etcdError, goJsonString, goJsonStrings } from "../../platform/base/index.ts";
+import { errorMessage, etcdError, goJsonString, goJsonStrings } from "../../platform/base/index.ts";
 import {
   asciiTable,
   badArguments,
@@ -213,7 +213,7 @@ function memberOperand(args: readonly string[]): bigint {
   try {
     return parseGoUint(args[0]!, 16);
   } catch (error) {
-    const text = `bad member ID arg (${(error as Error).message}), expecting ID in Hex`;
+    const text = `bad member ID arg (${errorMessage(error)}), expecting ID in Hex`;
     throw badArguments(text, { cause: error });
   }
 }

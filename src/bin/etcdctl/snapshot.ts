@@ -1,6 +1,6 @@
 import { saveSnapshotFile } from "../../admin/snapshot-file.ts";
 import { ClientError } from "../../client/light/index.ts";
-import { humanBytes } from "../../platform/base/index.ts";
+import { errorMessage, humanBytes } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -36,7 +36,7 @@ function asFailedSave(error: unknown): unknown {
     return error.cause instanceof ClientError ? asCliError(error.cause, { exitCode }) : error;
   }
   if (error instanceof QuietExit) return error;
-  return new CliError(exitCode, (error as Error).message, { cause: error });
+  return new CliError(exitCode, errorMessage(error), { cause: error });
 }
 
 async function save(

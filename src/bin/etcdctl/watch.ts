@@ -1,6 +1,7 @@
 import { runChild } from "../../admin/run-child.ts";
 import { type Client, WatchCanceled, type WatchOptions } from "../../client/core/index.ts";
 import { ClientError, formatUpstreamError, prefixRange } from "../../client/light/index.ts";
+import { errorMessage } from "../../platform/base/index.ts";
 import {
   badArguments,
   badInput,
@@ -89,7 +90,7 @@ function parseWatchLine(words: readonly string[], environment: readonly string[]
     return parseWatchSpec(parseCommandLine(commands, words), environment);
   } catch (error) {
     if (error instanceof CliError || error instanceof QuietExit) throw error;
-    throw badArguments((error as Error).message, { cause: error });
+    throw badArguments(errorMessage(error), { cause: error });
   }
 }
 

@@ -1,3 +1,4 @@
+import { errorMessage } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { actAs, memberPaths } from "../../platform/host/index.ts";
 import {
@@ -22,7 +23,7 @@ export async function run({ flags, io }: CliInvocation): Promise<void> {
     await actAs(await findDataOwner(dataDir), () => defragment(dataDir, memberTools(io), wait));
     io.stderr.write(`finished defragmenting directory ${JSON.stringify(dataDir)}\n`);
   } catch (error) {
-    const text = `Failed to defragment etcd data[${dataDir}] (${(error as Error).message})`;
+    const text = `Failed to defragment etcd data[${dataDir}] (${errorMessage(error)})`;
     throw new CliError(exitCodes.error, text, { cause: error });
   }
 }

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
 import { leadToSameSockets, lookupHost } from "../../platform/address/index.ts";
-import { formatHexId, humanBytes, shellQuote } from "../../platform/base/index.ts";
+import { errorMessage, formatHexId, humanBytes, shellQuote } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -225,7 +225,7 @@ async function reportLostRevisions(
         : `the running cluster is at revision ${now}: nothing was written since the snapshot`,
     );
   } catch (error) {
-    report(`cannot query the running cluster: ${(error as Error).message}`);
+    report(`cannot query the running cluster: ${errorMessage(error)}`);
   }
 }
 

@@ -1,3 +1,4 @@
+import { errorMessage } from "../../platform/base/index.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
 import type { HeldLease } from "./lease.ts";
@@ -86,7 +87,7 @@ export class Owner implements Lock, Leadership {
 
   #lose(cause: unknown): void {
     if (this.lost.aborted) return;
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     const message = `${this.#what} is lost: ${reason}`;
     this.#lost.abort(new EtcdError(message, { code: "OWNERSHIP_LOST", retry: "useless", cause }));
     // The lease is no longer needed.

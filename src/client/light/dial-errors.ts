@@ -1,6 +1,7 @@
 // Why a connection failed, in the words of Go's net package, which operators know from etcd's own tools.
 
 import { formatHostPort } from "../../platform/address/index.ts";
+import { errorMessage } from "../../platform/base/index.ts";
 import { HandshakeError } from "./dial-socket.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { formatSystemError } from "./system-errors.ts";
@@ -39,5 +40,5 @@ function formatCause(endpoint: Endpoint, error: unknown): string {
 }
 
 function describeError(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

@@ -5,7 +5,7 @@ import { diagnose } from "../../admin/doctor/doctor.ts";
 import type { ClientTls } from "../../admin/doctor/examine.ts";
 import type { BackupCheck } from "../../admin/doctor/examine-backups.ts";
 import { fetchPage } from "../../admin/fetch-page.ts";
-import { applianceVersion, etcdErrors } from "../../platform/base/index.ts";
+import { applianceVersion, errorMessage, etcdErrors } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import type { HttpHandler } from "../../wire/http/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
@@ -182,7 +182,7 @@ export class ClusterConsoleApi implements ConsoleApi {
       await this.#deps.gateway.call(Range, request, options);
       return false;
     } catch (error) {
-      return (error as Error).message === etcdErrors.UserEmpty.message;
+      return errorMessage(error) === etcdErrors.UserEmpty.message;
     }
   }
 }
@@ -257,7 +257,7 @@ class Members {
       const status = await this.#deps.gateway.call(Status, request, options);
       return { endpoints, status };
     } catch (error) {
-      return { endpoints, failure: (error as Error).message };
+      return { endpoints, failure: errorMessage(error) };
     }
   }
 }

@@ -1,6 +1,7 @@
 // The console's paths below /console, for a member and for `etcdctl console`.
 
 import { isUtf8 } from "node:buffer";
+import { errorMessage } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import {
   errorResponse,
@@ -130,7 +131,7 @@ async function readJson({ body }: HttpRequest): Promise<unknown> {
   try {
     return JSON.parse(json.toString() || "{}");
   } catch (error) {
-    throw new StatusError(StatusCode.invalidArgument, (error as Error).message);
+    throw new StatusError(StatusCode.invalidArgument, errorMessage(error));
   }
 }
 

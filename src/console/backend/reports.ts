@@ -76,7 +76,7 @@ export async function listBackups(place: string, { setting = "--backup" } = {}):
   return { place, backups: newest.slice(0, shownMax).map(shown) };
 }
 
-interface Found {
+interface BackupFile {
   readonly name: string;
   readonly bytes: number;
   readonly takenAtMs: number;
@@ -85,14 +85,14 @@ interface Found {
 }
 
 /** Returns a backup's size, time and revision, or undefined if the file has been removed in the meantime. */
-async function describe(place: string, name: string): Promise<Found | undefined> {
+async function describe(place: string, name: string): Promise<BackupFile | undefined> {
   const facts = await stat(join(place, name)).catch(() => undefined);
   if (facts === undefined) return undefined;
   const { takenAtMs, revision } = parseBackupName(name) ?? { takenAtMs: facts.mtimeMs, revision: 0 };
   return { name, bytes: facts.size, takenAtMs, revision };
 }
 
-function shown({ name, bytes, takenAtMs, revision }: Found): ConsoleBackup {
+function shown({ name, bytes, takenAtMs, revision }: BackupFile): ConsoleBackup {
   const takenAt = new Date(takenAtMs).toISOString();
   return { name, bytes, takenAt, ...(revision > 0 && { revision: String(revision) }) };
 }

@@ -167,3 +167,8 @@ export class EtcdError extends Error {
 export function etcdError(kind: EtcdErrorKind, options?: EtcdErrorOptions): EtcdError {
   return new EtcdError(kind, options);
 }
+
+/** The message of anything that was thrown. */
+export function errorMessage(error: unknown): string {
+  return String((error as Partial<Error> | undefined)?.message ?? error);
+}

@@ -1,3 +1,4 @@
+import { errorMessage } from "./errors.ts";
 /** --log-rotation-config-json, with etcd's defaults for missing keys. */
 export interface LogRotation {
   /** Size in MiB at which a new file begins. Default 100. */
@@ -22,7 +23,7 @@ export function parseLogRotation(json: string): LogRotation {
   try {
     given = JSON.parse(json);
   } catch (error) {
-    throw new Error(`improperly formatted log rotation config: ${(error as Error).message}`);
+    throw new Error(`improperly formatted log rotation config: ${errorMessage(error)}`);
   }
   if (typeof given !== "object" || Array.isArray(given)) throw new Error("invalid log rotation config: not an object");
   let rotation = defaults;

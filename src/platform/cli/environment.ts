@@ -1,3 +1,4 @@
+import { errorMessage } from "../base/index.ts";
 import { exitCodes, QuietExit } from "./cli-error.ts";
 import type { Flag } from "./flag.ts";
 import type { FlagValues } from "./flag-values.ts";
@@ -39,7 +40,7 @@ export function readEnvironment(
     try {
       values.set(name, text);
     } catch (error) {
-      const reason = (error as Error).message;
+      const reason = errorMessage(error);
       logLine(io, "warn", `invalid value of environment variable is ignored: ${reason}`, variable);
     }
   }

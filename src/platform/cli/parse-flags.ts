@@ -1,6 +1,6 @@
 // Parses command lines like spf13/pflag: flags and operands in any order, "--" ends the flags.
 
-import { goQuoteText } from "../base/index.ts";
+import { errorMessage, goQuoteText } from "../base/index.ts";
 import { type Flag, valueWhenBare } from "./flag.ts";
 import type { FlagValues } from "./flag-values.ts";
 
@@ -66,7 +66,7 @@ function setFlag(flag: Flag, text: string, values: FlagValues): void {
     values.set(flag.name, text);
   } catch (error) {
     const name = flag.short === undefined ? `--${flag.name}` : `-${flag.short}, --${flag.name}`;
-    const reason = (error as Error).message;
+    const reason = errorMessage(error);
     throw new Error(`invalid argument ${goQuoteText(text)} for "${name}" flag: ${reason}`, { cause: error });
   }
 }

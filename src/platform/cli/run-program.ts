@@ -1,3 +1,4 @@
+import { errorMessage } from "../base/index.ts";
 import { CliError, exitCodes, QuietExit } from "./cli-error.ts";
 import { type Command, flagsOf, type Program } from "./command.ts";
 import { type FoundCommand, findCommand, UnknownCommandError } from "./find-command.ts";
@@ -70,7 +71,7 @@ async function readFlags(args: readonly string[], flags: FlagValues, context: Us
   try {
     return parseFlags(args, flags);
   } catch (error) {
-    throw await reportUsageError((error as Error).message, context);
+    throw await reportUsageError(errorMessage(error), context);
   }
 }
 

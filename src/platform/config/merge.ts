@@ -1,14 +1,14 @@
 // Chooses between several values of one setting, and reports the others.
 import { assert } from "../base/index.ts";
 import { ConfigError, quote } from "./config-error.ts";
-import type { ConfigWarning, Given } from "./readers/parsed-source.ts";
+import type { ConfigWarning, GivenValue } from "./readers/parsed-source.ts";
 import { type Origin, type Provenance, redactValue } from "./settings.ts";
 import { describeSource } from "./source.ts";
 import { findRow, type SettingName, type SettingValues, settingNames, settingsTable } from "./table/settings-table.ts";
 import { featureSwitch } from "./values/feature-gates.ts";
 import { ValueError } from "./values/kind.ts";
 
-interface ParsedGiven extends Given {
+interface ParsedGiven extends GivenValue {
   readonly value: unknown;
 }
 
@@ -19,7 +19,7 @@ export interface Merged {
 }
 
 /** @throws {ConfigError} If the text is not a valid value of the setting. */
-export function parseGiven(given: Given): unknown {
+export function parseGiven(given: GivenValue): unknown {
   const { kind, emptyIsDefault, default: fallback } = findRow(given.setting);
   if (given.text === "" && emptyIsDefault) return kind.parse(fallback);
   try {
@@ -44,7 +44,7 @@ export function parseGiven(given: Given): unknown {
  * @param givens From lowest to highest precedence; within a source, in its own order. The last one wins.
  * @throws {ConfigError} If a value cannot be parsed, or an old and a new name of a setting disagree.
  */
-export function merge(givens: readonly Given[]): Merged {
+export function merge(givens: readonly GivenValue[]): Merged {
   const parsed = givens.map((given): ParsedGiven => ({ ...given, value: parseGiven(given) }));
   const all = parsed.flatMap((given) => [given, ...expandFeatureGates(given)]);
   const values: Partial<Record<SettingName, unknown>> = {};
@@ -102,7 +102,7 @@ function differ(one: ParsedGiven, other: ParsedGiven): boolean {
   return kind.format(one.value) !== kind.format(other.value);
 }
 
-function isFromFile({ source }: Given): boolean {
+function isFromFile({ source }: GivenValue): boolean {
   return source.kind === "file";
 }
 

@@ -1,7 +1,7 @@
 // Collects the data directories that any source of settings names, although only one is used. If that one would create
 // a new member while another already holds a member, the settings are probably wrong.
 import { stripQuotes } from "./leftovers.ts";
-import type { Given, ParsedSource } from "./readers/parsed-source.ts";
+import type { GivenValue, ParsedSource } from "./readers/parsed-source.ts";
 import { describeSource } from "./source.ts";
 
 export interface NamedDataDir {
@@ -12,7 +12,7 @@ export interface NamedDataDir {
 }
 
 /** Returns every data-dir among the given values or, if there is none, the default directory for every name. */
-export function namedDataDirs(givens: readonly Given[]): NamedDataDir[] {
+export function namedDataDirs(givens: readonly GivenValue[]): NamedDataDir[] {
   const named = givens.filter(({ setting }) => setting === "dataDir").flatMap(asNamed);
   const isNamed = named.length > 0;
   return isNamed ? named : givens.filter(({ setting }) => setting === "name").map(byName);
@@ -32,12 +32,12 @@ export function dataDirsOfFile({ givens }: ParsedSource, path: string): NamedDat
 /**
  * Returns the path both with and without stray quotes, because the member may have been started without them before.
  */
-function asNamed({ text, source }: Given): NamedDataDir[] {
+function asNamed({ text, source }: GivenValue): NamedDataDir[] {
   const from = describeSource(source);
   const paths = new Set([text, stripQuotes(text)].filter((path) => path !== ""));
   return [...paths].map((path) => ({ path, from }));
 }
 
-function byName({ text, source }: Given): NamedDataDir {
+function byName({ text, source }: GivenValue): NamedDataDir {
   return { path: `${text}.etcd`, from: describeSource(source) };
 }

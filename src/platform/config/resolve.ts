@@ -6,7 +6,7 @@ import { merge, parseGiven } from "./merge.ts";
 import { dataDirsOfFile, type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
 import { type ReadFile, readConfigFile } from "./readers/config-file.ts";
 import { readCommandLine } from "./readers/flags.ts";
-import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
+import type { ConfigWarning, GivenValue, ParsedSource } from "./readers/parsed-source.ts";
 import { readEnvironment } from "./readers/variables.ts";
 import { noEffectWarnings } from "./rules/no-effect.ts";
 import type { Resolved } from "./rules/rule.ts";
@@ -123,7 +123,7 @@ interface Sources {
 }
 
 /** Lists the given values of all sources, from lowest to highest precedence. */
-function collectGivens({ environment, file, commandLine }: Omit<Sources, "dataDirs">): Given[] {
+function collectGivens({ environment, file, commandLine }: Omit<Sources, "dataDirs">): GivenValue[] {
   const fileGivens = file.givens.filter(({ setting }) => setting !== "configFile");
   return [...environment.givens, ...fileGivens, ...commandLine.givens];
 }
@@ -135,7 +135,7 @@ function collectGivens({ environment, file, commandLine }: Omit<Sources, "dataDi
  */
 function dropConflictingVariables(sources: Sources): ParsedSource {
   let { environment } = sources;
-  const firstError = (givens: readonly Given[]) =>
+  const firstError = (givens: readonly GivenValue[]) =>
     findErrors({ ...sources, environment: { ...environment, givens } })[0]?.message;
   for (;;) {
     const { givens } = environment;
@@ -153,11 +153,11 @@ function dropConflictingVariables(sources: Sources): ParsedSource {
   }
 }
 
-function without(givens: readonly Given[], one: Given): Given[] {
+function without(givens: readonly GivenValue[], one: GivenValue): GivenValue[] {
   return givens.filter((given) => given !== one);
 }
 
-function isSecuritySetting({ setting }: Given): boolean {
+function isSecuritySetting({ setting }: GivenValue): boolean {
   return ["security", "auth"].includes(findRow(setting).group);
 }
 

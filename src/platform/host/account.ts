@@ -1,6 +1,8 @@
 // The account that a member runs as, and its file permissions. The check itself may run as root, with more privileges.
+
 import { readFile, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { errorMessage } from "../base/index.ts";
 
 export interface Account {
   readonly name: string;
@@ -69,7 +71,7 @@ export async function findAccessError(
       const missing = step.rights.find((right) => !hasPermission(account, facts, right));
       if (missing !== undefined) return `${account.name} may not ${missing} ${step.path}`;
     } catch (error) {
-      return (error as Error).message;
+      return errorMessage(error);
     }
   }
   return undefined;

@@ -4,7 +4,7 @@
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import type { Clock, Logger } from "../base/index.ts";
+import { type Clock, errorMessage, type Logger } from "../base/index.ts";
 
 export const dataDirLockName = ".lock";
 /** Interval at which a held lock is tried again, in milliseconds. */
@@ -60,7 +60,7 @@ export async function lockDataDir(dataDir: string, options: DataDirLockOptions):
       lock = tryLock(path);
     } catch (error) {
       throw new Error(
-        `Cannot lock data directory ${dataDir} (--data-dir): ${(error as Error).message}; expected a writable directory`,
+        `Cannot lock data directory ${dataDir} (--data-dir): ${errorMessage(error)}; expected a writable directory`,
       );
     }
     if (lock !== undefined) return lock;

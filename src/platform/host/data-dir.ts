@@ -1,5 +1,6 @@
 import { chmod, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { errorMessage } from "../base/index.ts";
 import { isOccupied, listPinned } from "./member-disks.ts";
 import { makeDurableDirectory, pathExists } from "./names.ts";
 import { dataNames } from "./owned-directory.ts";
@@ -126,7 +127,7 @@ async function withDataDirError(
     return await inspect();
   } catch (error) {
     throw new Error(
-      `Cannot use data directory ${dataDir} (${setting}): ${(error as Error).message}; expected a directory owned by the user that runs etcd`,
+      `Cannot use data directory ${dataDir} (${setting}): ${errorMessage(error)}; expected a directory owned by the user that runs etcd`,
     );
   }
 }

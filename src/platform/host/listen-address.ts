@@ -1,4 +1,5 @@
 import { formatHostPort, lookupOneAddress, parseHostPort } from "../address/index.ts";
+import { errorMessage } from "../base/index.ts";
 
 /**
  * Converts `host:port`, as in `--listen-addr`, to a URL for `openListener`. A host name is resolved to an IP address.
@@ -21,7 +22,7 @@ async function resolveHost(host: string, setting: string): Promise<string> {
   try {
     return await lookupOneAddress(host);
   } catch (cause) {
-    const reason = (cause as Error).message;
+    const reason = errorMessage(cause);
     throw new Error(`Cannot listen on "${host}" (${setting}): cannot resolve it: ${reason}`, { cause });
   }
 }

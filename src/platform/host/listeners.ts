@@ -1,6 +1,7 @@
 import { rm, stat } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, isIP, type Server, type Socket } from "node:net";
 import { canonicalHost, isWildcard, parseUrl } from "../address/index.ts";
+import { errorMessage } from "../base/index.ts";
 import type { ConnectionLimiter } from "./descriptors.ts";
 
 /** Connections the kernel queues until they are accepted (etcd on Linux: net.core.somaxconn, at most this). */
@@ -135,7 +136,7 @@ function listenError(url: string, setting: string, cause: unknown): ListenError 
   const code = cause instanceof Error && "code" in cause ? String(cause.code) : "UNKNOWN";
   const overlap = code === "EADDRINUSE" ? describeOverlap(url, openUrls) : undefined;
   const known = overlap === undefined ? reasons[code] : `${overlap}; ${overlapRemedy}`;
-  const reason = known ?? (cause instanceof Error ? cause.message : String(cause));
+  const reason = known ?? errorMessage(cause);
   return new ListenError(`Cannot listen on ${url} (${setting}): ${reason}`, code);
 }
 

@@ -3,7 +3,7 @@ import { readdir, readFile, rm } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import type { LogRotation } from "../base/index.ts";
+import { errorMessage, type LogRotation } from "../base/index.ts";
 import { DescriptorSink, type OutputOptions } from "./log-sink.ts";
 import { replaceFile } from "./staged-file.ts";
 
@@ -65,9 +65,7 @@ export class FileSink extends DescriptorSink {
       if (rotation !== undefined) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
       fd = openSync(path, "a", 0o640);
     } catch (error) {
-      throw new Error(
-        `Cannot open log file ${path} (${setting}): ${(error as Error).message}; expected a writable path`,
-      );
+      throw new Error(`Cannot open log file ${path} (${setting}): ${errorMessage(error)}; expected a writable path`);
     }
     super(path, fd, { droppedLine });
     const stats = fstatSync(fd);

@@ -1,7 +1,7 @@
 // Messages to systemd, sd_notify(3): lines of NAME=value in one datagram to the socket that $NOTIFY_SOCKET names. Node
 // has no unix datagrams, so the optional native module sd-notify sends them; without it the service must be Type=exec.
 import { createRequire } from "node:module";
-import type { Clock, Logger, Timer } from "../base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../base/index.ts";
 
 /** The part of the native module used here. It sends from this process, so systemd sees the right pid. */
 interface NativeNotify {
@@ -50,7 +50,7 @@ export class SystemdNotify {
       this.#native = (options.load ?? loadNative)();
     } catch (error) {
       options.log.warn("cannot notify systemd: module sd-notify is not installed", {
-        error: (error as Error).message.split("\n")[0],
+        error: errorMessage(error).split("\n")[0],
         remedy: "install libsystemd and reinstall, or set Type=exec in the unit",
       });
       return;

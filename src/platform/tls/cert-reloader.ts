@@ -1,5 +1,5 @@
 import type { SecureContext } from "node:tls";
-import type { Clock, Logger, MonotonicMs } from "../base/index.ts";
+import { type Clock, errorMessage, type Logger, type MonotonicMs } from "../base/index.ts";
 import { FileWatcher } from "../reload/index.ts";
 import {
   type Credentials,
@@ -104,7 +104,7 @@ export class CertReloader {
       this.#credentials = credentials;
     } catch (error) {
       const sinceMs = this.#failure?.sinceMs ?? clock.monotonicMs();
-      this.#failure = { sinceMs, isLogged: false, error: (error as Error).message };
+      this.#failure = { sinceMs, isLogged: false, error: errorMessage(error) };
       return;
     }
     this.#failure = undefined;

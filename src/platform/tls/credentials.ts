@@ -1,5 +1,6 @@
 import { constants, type X509Certificate } from "node:crypto";
 import type { SecureContext } from "node:tls";
+import { errorMessage } from "../base/index.ts";
 import {
   createTlsContext,
   type Identity,
@@ -82,7 +83,7 @@ function describeReadError(cause: unknown): string {
   if (code === "ENOENT") return "no such file";
   if (code === "EACCES") return "permission denied for the member's user";
   if (code === "EISDIR") return "it is a directory";
-  return cause instanceof Error ? cause.message : String(cause);
+  return errorMessage(cause);
 }
 
 /** The TLS contexts for accepted connections. */

@@ -1,4 +1,5 @@
 import type { X509Certificate } from "node:crypto";
+import { errorMessage } from "../base/index.ts";
 import { pemBlocks } from "../pem/index.ts";
 import { type Certificate, parseCertificate, readSubjectId } from "./certificate.ts";
 
@@ -82,7 +83,7 @@ function parseAll(encoded: readonly Buffer[]): Trusted {
     try {
       usable.push(parseCertificate(new X509Certificate(der)));
     } catch (error) {
-      malformed = (error as Error).message;
+      malformed = errorMessage(error);
     }
   }
   return { usable, malformed };

@@ -1,6 +1,6 @@
 // The plain HTTP endpoints on the proxy's port.
 import { httpGet, parseEndpoint, type TlsMaterial } from "../../client/light/index.ts";
-import { etcdErrors } from "../../platform/base/index.ts";
+import { errorMessage, etcdErrors } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
   type HttpEndpoints,
@@ -104,7 +104,7 @@ async function clusterMetrics(cluster: Cluster): Promise<HttpResponse> {
     try {
       return page(await memberMetrics(endpoint, cluster.tls));
     } catch (error) {
-      errors.push(`${endpoint}: ${(error as Error).message}`);
+      errors.push(`${endpoint}: ${errorMessage(error)}`);
     }
   }
   return textResponse(500, `Cannot get the metrics of a member: ${errors.join("; ")}\n`);

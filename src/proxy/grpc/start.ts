@@ -2,7 +2,7 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { Namespace } from "../../client/namespace/index.ts";
 import { discoverServers, formatRecordUrl } from "../../client/srv/index.ts";
-import { type Logger, Turns } from "../../platform/base/index.ts";
+import { errorMessage, type Logger, Turns } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
   type ConnectionLimiter,
@@ -62,7 +62,7 @@ export async function start({ flags, io }: CliInvocation): Promise<void> {
   } catch (error) {
     log.flushNow();
     if (error instanceof CliError) throw error;
-    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+    throw new CliError(exitCodes.error, errorMessage(error), { cause: error });
   }
 }
 
@@ -210,7 +210,7 @@ async function listenForMetrics(url: string, { page, tls, limiter }: MetricsList
   try {
     parseListenUrl(url);
   } catch (error) {
-    throw new Error(`${(error as Error).message} (--metrics-addr)`, { cause: error });
+    throw new Error(`${errorMessage(error)} (--metrics-addr)`, { cause: error });
   }
   const isSecure = url.startsWith("https:");
   if (isSecure && tls === undefined) {

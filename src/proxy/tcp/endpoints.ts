@@ -1,5 +1,5 @@
 import { formatHostPort } from "../../platform/address/index.ts";
-import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../../platform/base/index.ts";
 
 /** A server to which connections are forwarded. */
 export interface Endpoint {
@@ -110,7 +110,7 @@ export class Endpoints {
       logger.warn("cannot activate endpoint", {
         address: formatAddress(endpoint),
         "retry-delay-ms": retryDelayMs,
-        error: (error as Error).message,
+        error: errorMessage(error),
       });
       this.#retryLater(endpoint);
     }

@@ -1,6 +1,6 @@
 import { type Discovery, discoverServers } from "../../client/srv/index.ts";
 import { isThisMachine, isWildcard, lookupHost, parseDialAddress } from "../../platform/address/index.ts";
-import type { Logger } from "../../platform/base/index.ts";
+import { errorMessage, type Logger } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
   internalErrorReporter,
@@ -31,7 +31,7 @@ export async function start({ flags, io }: CliInvocation): Promise<void> {
   } catch (error) {
     if (error instanceof CliError) throw error;
     log.flushNow();
-    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+    throw new CliError(exitCodes.error, errorMessage(error), { cause: error });
   }
 }
 

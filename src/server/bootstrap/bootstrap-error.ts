@@ -5,8 +5,3 @@ export class BootstrapError extends Error {
 
 /** The cluster at the discovery service is already full without this member. */
 export class FullClusterError extends BootstrapError {}
-
-/** The reason of a failure, in one line. */
-export function describeError(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

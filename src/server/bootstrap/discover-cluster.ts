@@ -1,7 +1,7 @@
 // Discovery: members of a new cluster meet at a service that they all know. Each registers itself. The first ones, as
 // many as the cluster's size, are its members, in the order of their registrations.
-import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
-import { BootstrapError, describeError, FullClusterError } from "./bootstrap-error.ts";
+import { type Clock, errorMessage, formatHexId, type Logger, sleep } from "../../platform/base/index.ts";
+import { BootstrapError, FullClusterError } from "./bootstrap-error.ts";
 
 export interface Registration {
   /** A member's ID in hex. */
@@ -132,9 +132,9 @@ async function withRetries<T>({ service, clock, logger }: DiscoveryDeps, query: 
       return await query();
     } catch (error) {
       if (!(error instanceof TransientDiscoveryError)) throw error;
-      const fields = { service: service.name, error: describeError(error), "retry-ms": waitMs };
+      const fields = { service: service.name, error: errorMessage(error), "retry-ms": waitMs };
       logger.warn("the discovery service is unavailable; retrying", fields);
     }
-    await new Promise<void>((resolve) => clock.after(waitMs, resolve));
+    await sleep(clock, waitMs);
   }
 }

@@ -1,7 +1,7 @@
 // How a member without data finds its cluster: in --initial-cluster, in the DNS or at a discovery service; and whether
 // that cluster is new or already runs. A member with data knows its cluster.
 
-import type { ListedMember } from "../../platform/base/index.ts";
+import { errorMessage, type ListedMember } from "../../platform/base/index.ts";
 import {
   bootstrapError,
   type InitialMember,
@@ -16,7 +16,7 @@ import {
   initialMembers,
   type Sha1,
 } from "../../store/membership/index.ts";
-import { BootstrapError, describeError } from "./bootstrap-error.ts";
+import { BootstrapError } from "./bootstrap-error.ts";
 import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
 import { type JoinDeps, type Joined, joinExisting, otherUrls } from "./join-existing.ts";
 import { openDiscovery } from "./open-discovery.ts";
@@ -126,7 +126,7 @@ function parseFound(text: string): readonly InitialMember[] {
   try {
     members = parseInitialCluster(text);
   } catch (error) {
-    throw new BootstrapError(`Cannot use the discovered cluster ${text}: ${describeError(error)}`);
+    throw new BootstrapError(`Cannot use the discovered cluster ${text}: ${errorMessage(error)}`);
   }
   const hrefs = members.flatMap(({ peerUrls }) => peerUrls.map(({ href }) => href));
   if (new Set(hrefs).size < hrefs.length) {

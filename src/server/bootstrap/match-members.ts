@@ -1,7 +1,7 @@
 import { isSameUrlList } from "../../platform/address/index.ts";
-import { formatHexId, type ListedMember } from "../../platform/base/index.ts";
+import { errorMessage, formatHexId, type ListedMember } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
-import { BootstrapError, describeError } from "./bootstrap-error.ts";
+import { BootstrapError } from "./bootstrap-error.ts";
 import type { AddressBook } from "./same-urls.ts";
 
 /**
@@ -43,7 +43,7 @@ async function findMatch(
     try {
       if (await addresses.areSame(member.peerUrls, peerUrls)) return name;
     } catch (error) {
-      resolverError = `, last resolver error: ${describeError(error)}`;
+      resolverError = `, last resolver error: ${errorMessage(error)}`;
     }
   }
   throw mismatch(

@@ -1,8 +1,7 @@
 // The queries that a member without data sends to the peer URLs of other members. It has not joined yet, so the queries
 // carry no member identity.
-import type { Logger } from "../../platform/base/index.ts";
+import { errorMessage, type Logger } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
-import { describeError } from "./bootstrap-error.ts";
 
 /** A cluster as one of its members knows it. */
 export interface RunningCluster {
@@ -30,7 +29,7 @@ export async function queryAll<T>({ peerUrls, subject, logger, query }: PeerQuer
   const responses = await Promise.allSettled(peerUrls.map(async (url) => query(url)));
   return responses.flatMap((response, n) => {
     if (response.status === "fulfilled") return [response.value];
-    const error = describeError(response.reason);
+    const error = errorMessage(response.reason);
     logger.warn(`cannot query a member for ${subject}`, { address: peerUrls[n], error });
     return [];
   });

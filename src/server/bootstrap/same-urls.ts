@@ -2,8 +2,7 @@
 // one list and its address in the other.
 import { isIP } from "node:net";
 import { type LookupHost, leadToSameSockets } from "../../platform/address/index.ts";
-import type { Clock, Logger } from "../../platform/base/index.ts";
-import { describeError } from "./bootstrap-error.ts";
+import { type Clock, errorMessage, type Logger, sleep } from "../../platform/base/index.ts";
 
 /** Names that do not resolve are retried: a cluster's names often appear while its members start. */
 const retryMs = 1_000;
@@ -50,10 +49,10 @@ export class AddressBook {
       try {
         return await lookupHost(host);
       } catch (error) {
-        logger.warn("failed to resolve a host name", { host, error: describeError(error) });
+        logger.warn("failed to resolve a host name", { host, error: errorMessage(error) });
         if (clock.monotonicMs() + retryMs > this.#deadlineMs) throw error;
       }
-      await new Promise<void>((resolve) => clock.after(retryMs, resolve));
+      await sleep(clock, retryMs);
     }
   }
 }

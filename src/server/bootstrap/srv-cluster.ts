@@ -4,8 +4,8 @@
 //   _etcd-server._tcp.d        http peer URLs                                      _etcd-server-n._tcp.d
 
 import { includesUrl } from "../../platform/address/index.ts";
-import type { ListedMember, Logger } from "../../platform/base/index.ts";
-import { BootstrapError, describeError } from "./bootstrap-error.ts";
+import { errorMessage, type ListedMember, type Logger } from "../../platform/base/index.ts";
+import { BootstrapError } from "./bootstrap-error.ts";
 import { AddressBook, type AddressBookDeps } from "./same-urls.ts";
 
 /** One DNS record: a host, perhaps with a final dot, and a port. */
@@ -78,8 +78,8 @@ export async function urlsFrom(
     logger.info("got bootstrap from DNS for etcd-server", { asked, urls });
     return { urls, reason: "no records" };
   } catch (error) {
-    logger.warn("failed to resolve during SRV discovery", { asked, error: describeError(error) });
-    return { urls: [], reason: describeError(error) };
+    logger.warn("failed to resolve during SRV discovery", { asked, error: errorMessage(error) });
+    return { urls: [], reason: errorMessage(error) };
   }
 }
 

@@ -9,9 +9,9 @@
 import { once } from "node:events";
 import { type Agent, type IncomingMessage, request } from "node:http";
 import { unescape as percentDecode } from "node:querystring";
-import { redactCredentials } from "../../platform/base/index.ts";
+import { errorMessage, redactCredentials } from "../../platform/base/index.ts";
 import { createServiceAgent, parseHttpProxy } from "../../platform/dial/index.ts";
-import { BootstrapError, describeError } from "./bootstrap-error.ts";
+import { BootstrapError } from "./bootstrap-error.ts";
 import {
   type DiscoveryService,
   type Registration,
@@ -49,7 +49,7 @@ export function openUrlDiscovery(url: string, proxy = ""): DiscoveryService {
   try {
     return new UrlDiscovery(url, proxy === "" ? undefined : parseHttpProxy(proxy, "--discovery-proxy"));
   } catch (cause) {
-    throw new BootstrapError(describeError(cause));
+    throw new BootstrapError(errorMessage(cause));
   }
 }
 
@@ -125,7 +125,7 @@ class UrlDiscovery implements DiscoveryService {
       return { body: { ...body }, position: Number(response.headers["x-etcd-index"] ?? 0) };
     } catch (error) {
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-      throw new TransientDiscoveryError(`${url}: ${describeError(cause)}`, { cause: error });
+      throw new TransientDiscoveryError(`${url}: ${errorMessage(cause)}`, { cause: error });
     }
   }
 

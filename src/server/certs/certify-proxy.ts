@@ -5,7 +5,7 @@ import { areAmong, findIssuer, parseCertificates } from "../../admin/certs/holde
 import { normalizeHost } from "../../admin/certs/host-names.ts";
 import { parseMachineName } from "../../admin/certs/machine-id.ts";
 import { type Holder, isProxyCertificate } from "../../admin/certs/signing.ts";
-import type { Clock, Logger } from "../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger } from "../../platform/base/index.ts";
 import { findMachineId, parseSans } from "../../platform/tls/index.ts";
 import { type HttpHandler, jsonResponse, methodNotAllowed, readBody, textResponse } from "../../wire/http/index.ts";
 import { chooseLifetimeMs, isValidAt } from "./lifetime.ts";
@@ -41,7 +41,7 @@ export function serveProxyCertificates(deps: CertifyDeps): HttpHandler {
     try {
       return jsonResponse(200, await certify(parseRequest(await readBody(request, proxyRequestBytesMax)), deps));
     } catch (error) {
-      return textResponse(error instanceof Rejection ? error.status : 503, `${(error as Error).message}\n`);
+      return textResponse(error instanceof Rejection ? error.status : 503, `${errorMessage(error)}\n`);
     }
   };
 }
@@ -53,7 +53,7 @@ function parseRequest(body: Buffer | undefined): Request {
     const key = publicKey === undefined ? undefined : createPublicKey(publicKey);
     return { certificate: new X509Certificate(certificate), trusted: String(trusted), publicKey: key };
   } catch (error) {
-    throw new Rejection(400, `invalid request: ${(error as Error).message}`);
+    throw new Rejection(400, `invalid request: ${errorMessage(error)}`);
   }
 }
 

@@ -6,7 +6,7 @@ import { FileWriter } from "../../admin/certs/file-writer.ts";
 import { listIdentities, listPaths } from "../../admin/certs/holder-files.ts";
 import { describeHost, type HostSettings, isReplaceable } from "../../admin/certs/host-settings.ts";
 import { memberSan } from "../../admin/certs/signing.ts";
-import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
+import { type Clock, errorMessage, formatHexId, type Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { FileWatcher } from "../../platform/reload/index.ts";
 import { loadCertificateWriter } from "../../platform/tls/index.ts";
@@ -136,7 +136,7 @@ export class MemberCerts {
       if (result !== undefined) await this.#report(result);
       [this.#last, this.#retry] = [result, undefined];
     } catch (thrown) {
-      const error = (thrown as Error).message;
+      const error = errorMessage(thrown);
       if (error !== this.#retry?.error) logger.error("cannot renew the certificates", { error });
       const pauseMs = Math.min(2 * (this.#retry?.pauseMs ?? retryMinMs / 2), retryMaxMs);
       this.#retry = { atMs: clock.monotonicMs() + pauseMs, pauseMs, error };

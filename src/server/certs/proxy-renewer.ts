@@ -5,7 +5,7 @@ import { dirname } from "node:path";
 import { FileWriter } from "../../admin/certs/file-writer.ts";
 import { type HolderFiles, parseCertificates, writePairs, writeTrust } from "../../admin/certs/holder-files.ts";
 import { generateKey } from "../../admin/certs/signing.ts";
-import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { readFingerprint } from "../../platform/reload/index.ts";
 import { readKey } from "../../platform/tls/index.ts";
@@ -93,7 +93,7 @@ export class ProxyRenewer {
       return this.#confirmed === undefined ? pollIntervalMs : this.#intervalMs;
     } catch (error) {
       // A single failure is normal while members restart or elect a leader.
-      if (++this.#failures === 2) logger.warn("cannot update the TLS files", { error: (error as Error).message });
+      if (++this.#failures === 2) logger.warn("cannot update the TLS files", { error: errorMessage(error) });
       return Math.min(this.#intervalMs, proxyRetryMs * 2 ** (this.#failures - 1));
     }
   }

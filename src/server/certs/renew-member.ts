@@ -1,4 +1,5 @@
 // Brings a member's files up to date with its copy of the CA: trusted CAs, CRL, certificate and identities.
+
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Ca } from "../../admin/certs/ca.ts";
@@ -16,6 +17,7 @@ import { normalizeHost } from "../../admin/certs/host-names.ts";
 import { type HostSettings, withLoopbackHosts } from "../../admin/certs/host-settings.ts";
 import { createMachineId, parseMachineName } from "../../admin/certs/machine-id.ts";
 import { type Holder, memberSan } from "../../admin/certs/signing.ts";
+import { errorMessage } from "../../platform/base/index.ts";
 import { findMachineId, parseSans, readKey } from "../../platform/tls/index.ts";
 import { chooseLifetimeMs, findRenewalMs, isValidAt } from "./lifetime.ts";
 import { provisionalLifetimeMs } from "./limits.ts";
@@ -98,7 +100,7 @@ async function selectReplaceable(files: HolderFiles, ca: Ca, problems: string[])
         await checkFiles({ pairs: [], caBundle: [], revoked: [], [role]: [one] }, ca.known);
         kept.push(one);
       } catch (error) {
-        problems.push((error as Error).message);
+        problems.push(errorMessage(error));
       }
     }
     return kept;

@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { readUnit } from "../../admin/service.ts";
 import { lookupHost } from "../../platform/address/index.ts";
-import { type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
+import { errorMessage, type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {
   checkSettings,
   decodeServiceFile,
@@ -152,7 +152,7 @@ async function examineAuthToken(authToken: string, account: Account): Promise<Fi
     for (const path of listJwtKeyFiles(authToken)) await checkReadable(path, account);
     return [];
   } catch (error) {
-    return [finding("auth-token-invalid", "--auth-token", { reason: (error as Error).message })];
+    return [finding("auth-token-invalid", "--auth-token", { reason: errorMessage(error) })];
   }
 }
 

@@ -1,7 +1,7 @@
 // Checks contents, access rights and free space of the data directory. Nothing is created there.
 import { readdir, readFile, stat, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import type { Finding } from "../../platform/base/index.ts";
+import { errorMessage, type Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   type Account,
@@ -44,7 +44,7 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
   try {
     report = await inspectDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
   } catch (error) {
-    const reason = (error as Error).message;
+    const reason = errorMessage(error);
     return {
       holds: undefined,
       isRunning: false,
@@ -146,7 +146,7 @@ async function findPathError(path: string): Promise<string | undefined> {
     while (!(await isPinned(existing)) && !(await pathExists(existing))) existing = dirname(existing);
     return (await stat(existing)).isDirectory() ? undefined : `${existing} is not a directory`;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EACCES" ? undefined : (error as Error).message;
+    return (error as NodeJS.ErrnoException).code === "EACCES" ? undefined : errorMessage(error);
   }
 }
 

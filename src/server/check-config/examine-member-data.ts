@@ -1,4 +1,4 @@
-import { type Finding, withReadRetries } from "../../platform/base/index.ts";
+import { errorMessage, type Finding, withReadRetries } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   hostDisk,
@@ -43,6 +43,6 @@ export async function examineMemberData(settings: Settings, isRunning: boolean):
       }),
     ];
   } catch (error) {
-    return [finding("data-dir-unreadable", about, { reason: (error as Error).message })];
+    return [finding("data-dir-unreadable", about, { reason: errorMessage(error) })];
   }
 }

@@ -1,7 +1,7 @@
 // Certificates and keys in the settings: readable, matching, valid now, and for the advertised names.
 import type { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
-import { examineCertificateExpiry, type Finding } from "../../platform/base/index.ts";
+import { errorMessage, examineCertificateExpiry, type Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, type RunResolution, type Settings, tlsPairs } from "../../platform/config/index.ts";
 import { type Account, findAccessError } from "../../platform/host/index.ts";
 import {
@@ -72,7 +72,7 @@ function examineProtocol({ tlsMinVersion, tlsMaxVersion, cipherSuites }: Setting
     protocolOptions({ minVersion: tlsMinVersion, maxVersion: tlsMaxVersion, cipherSuites });
     return [];
   } catch (error) {
-    return [finding("tls-suites-unavailable", "--cipher-suites", { reason: (error as Error).message })];
+    return [finding("tls-suites-unavailable", "--cipher-suites", { reason: errorMessage(error) })];
   }
 }
 
@@ -94,7 +94,7 @@ async function readOne(file: TlsFile, { account }: Environment, findings: Findin
     if (rejection === undefined) return { file, bytes: await readFile(file.path) };
     findings.push(unreadable(file.setting, rejection));
   } catch (error) {
-    findings.push(unreadable(file.setting, (error as Error).message));
+    findings.push(unreadable(file.setting, errorMessage(error)));
   }
   return undefined;
 }

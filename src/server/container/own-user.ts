@@ -1,8 +1,10 @@
 // The image starts as root, as upstream's does, so that it can use volumes and certificates that belong to root. The
 // server itself runs as the user etcd of the image, unless that user could not read or write what the settings name.
+
 import { constants, type Stats } from "node:fs";
 import { chmod, mkdir, mkdtemp, open, readFile, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { errorMessage } from "../../platform/base/index.ts";
 import {
   type Account,
   actAs,
@@ -47,7 +49,7 @@ export async function becomeOwnUser(needed: NeededPaths): Promise<string | undef
     becomeAccount(account);
     return undefined;
   } catch (error) {
-    return (error as Error).message;
+    return errorMessage(error);
   }
 }
 

@@ -1,5 +1,7 @@
 // Runs in the thread that reads a large limits file. `read-in-thread.ts` starts it, and requests the parts one by one.
+
 import { parentPort, workerData } from "node:worker_threads";
+import { errorMessage } from "../../platform/base/index.ts";
 import { decodeFileText } from "../../platform/config/index.ts";
 import type { Limits } from "../api/index.ts";
 import { readLimitsFile } from "./read-limits-file.ts";
@@ -28,7 +30,7 @@ function* parts({ bytes, path }: LimitsFile): Generator<LimitsPart, LimitsPart> 
     }
     return { users: [] };
   } catch (error) {
-    return { error: (error as Error).message };
+    return { error: errorMessage(error) };
   }
 }
 

@@ -2,7 +2,7 @@
 // restarts; without it, nothing is remembered.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Clock } from "../../platform/base/index.ts";
+import { type Clock, sleep } from "../../platform/base/index.ts";
 import { ConfigError, type Settings } from "../../platform/config/index.ts";
 import { exitWithSignal, keepAlive, Log, onStopSignals, RealClock, SystemdNotify } from "../../platform/host/index.ts";
 import { formatStartFailure } from "./start-failure.ts";
@@ -87,7 +87,7 @@ export class FailedStarts {
       },
       forced: () => undefined,
     });
-    await new Promise<void>((resolve) => this.#clock.after(pauseMs, resolve));
+    await sleep(this.#clock, pauseMs);
     stop();
   }
 

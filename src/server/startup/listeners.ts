@@ -333,7 +333,7 @@ function endpointSource({
       activeAlarms: () => member.alarms.active(),
       hasLeader: () => member.raft.leader !== 0n,
       isLearner: () => member.status.isLearner,
-      diskTrouble: () => member.status.diskTrouble,
+      diskFault: () => member.status.diskFault,
       slowness: () => member.status.slowness,
       checkRead: (options) => member.kv.checkRead(options),
       healthAnswered(healthy) {

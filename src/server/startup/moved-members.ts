@@ -1,7 +1,7 @@
 // Handles members whose addresses changed while all were down. This member dials the new URLs, and once there is a
 // leader, the cluster commits them through its log. The set of voters never changes, so members given different
 // addresses cannot split into two clusters.
-import { type Clock, EtcdError, formatHexId, type Logger } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, formatHexId, type Logger, sleep } from "../../platform/base/index.ts";
 import { type MovedPeer, type MovedPeers, movedPeersMarker, readMovedPeers } from "../../platform/host/index.ts";
 import type { Member, MemberPlace } from "../core/index.ts";
 
@@ -86,7 +86,7 @@ export class MovedMembers {
           logger.warn("cannot record the new peer URLs of a moved member yet", reason);
         }
       }
-      await new Promise<void>((resolve) => clock.after(pollIntervalMs, resolve));
+      await sleep(clock, pollIntervalMs);
     }
     await movedPeersMarker(this.#dataDir).remove();
   }

@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, isExactText, type Logger } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, isExactText, type Logger, sleep } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 
@@ -47,7 +47,7 @@ export async function requireLogins(
       if (error instanceof InvalidPasswordError) throw error;
       if (error instanceof EtcdError && error.kind === "PasswordTooLong") throw error;
       logger.warn("cannot enable authentication yet", { error: String(error) });
-      await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+      await sleep(clock, pauseMs);
     }
   }
 }

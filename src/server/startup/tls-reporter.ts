@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import { type Clock, type TlsReport, withTls } from "../../platform/base/index.ts";
+import { type Clock, errorMessage, type TlsReport, withTls } from "../../platform/base/index.ts";
 import { exchange, type PeerRoutes, peerDialer } from "../peer/index.ts";
 
 /** This limits the table to about 2 MiB. The address that connected least recently is dropped. */
@@ -44,7 +44,7 @@ export class TlsReporter {
     close();
     return {
       listeners,
-      failures: results.flatMap((result) => (result.status === "rejected" ? (result.reason as Error).message : [])),
+      failures: results.flatMap((result) => (result.status === "rejected" ? errorMessage(result.reason) : [])),
       plainClients: [...this.#plainClients].map(([address, { connections, atMs }]) => {
         return { address, connections, agoMs: Math.round(clock.monotonicMs() - atMs) };
       }),

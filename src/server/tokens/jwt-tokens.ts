@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { type Clock, EtcdError, type Logger, parseGoDuration } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, errorMessage, type Logger, parseGoDuration } from "../../platform/base/index.ts";
 import { FileWatcher } from "../../platform/reload/index.ts";
 import { JwtKeys } from "./jwt.ts";
 
@@ -133,7 +133,7 @@ export class JwtTokens {
     } catch (error) {
       logger.error("cannot use the new keys for auth tokens; the old ones stay in use", {
         files,
-        error: (error as Error).message,
+        error: errorMessage(error),
       });
     }
   }

@@ -2,7 +2,7 @@
 // compares as all zeros, except that a comparison of its value is always false.
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
-import type { Found, Payload, Store } from "../mvcc/index.ts";
+import type { FoundRange, Payload, Store } from "../mvcc/index.ts";
 import type { KeyTxn } from "./key-txn.ts";
 import { decodePayload, keyRangeQuery } from "./range.ts";
 import { ReadBudget } from "./read-budget.ts";
@@ -36,7 +36,7 @@ export function* compareInSteps(compare: Compare, txn: Pick<KeyTxn, "scan">): St
 function comparedKeys(store: Store, compare: Compare): number {
   if (compare.rangeEnd.length === 0) return 1;
   // Counting does not need pages.
-  return (store.range({ ...keyRangeQuery(compare), countOnly: true }) as Found).count;
+  return (store.range({ ...keyRangeQuery(compare), countOnly: true }) as FoundRange).count;
 }
 
 /**

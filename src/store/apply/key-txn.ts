@@ -1,6 +1,13 @@
 import { assert, etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { type Found, type KeyState, type Payload, type RangeQuery, singleKey, type WriteTxn } from "../mvcc/index.ts";
+import {
+  type FoundRange,
+  type KeyState,
+  type Payload,
+  type RangeQuery,
+  singleKey,
+  type WriteTxn,
+} from "../mvcc/index.ts";
 import { DeferredReads, sizeOfField } from "./deferred-reads.ts";
 import { decodePayload, keyRangeQuery, rangeQuery, shapeRange } from "./range.ts";
 import { ReadBudget } from "./read-budget.ts";
@@ -158,7 +165,7 @@ export class KeyTxn {
 
   /** Counting needs no pages. At a past revision it examines each key that has changed since. */
   *#count(query: RangeQuery): Steps<number> {
-    const { count } = this.#write.range({ ...query, countOnly: true }) as Found;
+    const { count } = this.#write.range({ ...query, countOnly: true }) as FoundRange;
     if (query.revision > 0) {
       this.#budget?.scan(count);
       yield;

@@ -1,5 +1,5 @@
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
-import { type Found, type Payload, type RangeQuery, withoutValue } from "../mvcc/index.ts";
+import { type FoundRange, type Payload, type RangeQuery, withoutValue } from "../mvcc/index.ts";
 import type { RangeResult } from "./results.ts";
 
 type RangeRequest = etcdserverpb.RangeRequest;
@@ -37,7 +37,7 @@ export function clampToNumber(value: bigint): number {
 }
 
 /** Filters, sorts and limits the key-values found. If they are many, use `DeferredReads`. */
-export function shapeRange(request: RangeRequest, found: Found): RangeResult {
+export function shapeRange(request: RangeRequest, found: FoundRange): RangeResult {
   const isWanted = buildFilter(request);
   let payloads = found.payloads;
   if (isWanted !== undefined) payloads = payloads.filter(isWanted);

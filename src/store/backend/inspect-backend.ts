@@ -1,5 +1,5 @@
 // Finds out what opening a backend would yield, without changing a byte.
-import { type Disk, freeBuffer, isUnreadable, type ReadOnlyDisk } from "../../platform/base/index.ts";
+import { type Disk, errorMessage, freeBuffer, isUnreadable, type ReadOnlyDisk } from "../../platform/base/index.ts";
 import type { BucketEntry, ConsistentIndex } from "./backend.ts";
 import { BackendError, NewerFormatError } from "./backend-error.ts";
 import { isDamage } from "./damage.ts";
@@ -131,7 +131,7 @@ async function measureFiles(disk: Disk, path: string): Promise<number> {
 /** @throws the error, unless it means damage */
 function describeDamage(error: unknown): string {
   if (!isDamage(error) && !isUnreadable(error)) throw error;
-  return (error as Error).message;
+  return errorMessage(error);
 }
 
 function onDamage<Result>(fallback: Result): (error: unknown) => Result {

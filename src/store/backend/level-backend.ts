@@ -1,4 +1,4 @@
-import { assert, type Clock, type ReadOnlyDisk, SerialQueue } from "../../platform/base/index.ts";
+import { assert, type Clock, errorMessage, type ReadOnlyDisk, SerialQueue } from "../../platform/base/index.ts";
 import type {
   Backend,
   BackendCheckpoint,
@@ -388,7 +388,7 @@ export class LevelBackend implements Backend {
     if (!isLog(name) && name !== "CURRENT") throw error;
     this.#assertUsable();
     const { disk, logger } = this.#databases.options;
-    logger?.warn("replacing a damaged file of the backend", { error: (error as Error).message });
+    logger?.warn("replacing a damaged file of the backend", { error: errorMessage(error) });
     // No table has keys in this range, so only the log is converted.
     if (isLog(name)) await this.#compactLevel({ gte: Buffer.from([0xfe]), lt: Buffer.from([0xff]) });
     else await this.#fileWrites.run(() => renewCurrent(disk, this.#path));

@@ -13,7 +13,7 @@ import type { OpenReader } from "./readers.ts";
 import type {
   Change,
   ChangesStep,
-  Found,
+  FoundRange,
   HeldHistory,
   Key,
   KeyBounds,
@@ -50,7 +50,7 @@ export class StoreHeldHistory implements HeldHistory {
   count(query: RangeQuery): number {
     const { index, history, currentRevision } = this.#use();
     const view = { index, history, currentRevision, compactRevision: -1 };
-    return (readRange(view, { ...query, countOnly: true }) as Found).count;
+    return (readRange(view, { ...query, countOnly: true }) as FoundRange).count;
   }
 
   range(

@@ -18,7 +18,7 @@ import type {
   ChangesLimits,
   CompactionResult,
   Cursor,
-  Found,
+  FoundRange,
   HeldHistory,
   Key,
   KeyState,
@@ -181,7 +181,7 @@ class MvccStore implements Store {
     return this.#written.promise;
   }
 
-  range(query: RangeQuery): Found | Missing {
+  range(query: RangeQuery): FoundRange | Missing {
     return readRange(this, query);
   }
 

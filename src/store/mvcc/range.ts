@@ -6,7 +6,7 @@ import { entryOf, type KeyIndex } from "./key-index.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { findRecord, type Page, type PageRef } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
-import type { Found, Payload, RangeQuery, RangeStep } from "./store-contract.ts";
+import type { FoundRange, Payload, RangeQuery, RangeStep } from "./store-contract.ts";
 
 /** The state that a read sees. */
 export interface View {
@@ -112,7 +112,7 @@ export function keyValueAt(view: View, key: string, revision: number): Payload |
   return collector.payloads[0];
 }
 
-export function readRange(view: View, query: RangeQuery): Found | MissingPages {
+export function readRange(view: View, query: RangeQuery): FoundRange | MissingPages {
   const revision = readRevision(view, query.revision);
   const collector = new PayloadCollector();
   const limit = query.countOnly ? 0 : query.limit <= 0 ? Number.POSITIVE_INFINITY : query.limit;

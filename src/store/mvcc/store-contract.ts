@@ -45,7 +45,7 @@ export function isMissing(result: unknown): result is Missing {
   return typeof result === "object" && result !== null && "kind" in result && result.kind === "missing";
 }
 
-export interface Found {
+export interface FoundRange {
   readonly kind: "found";
   /** The store's revision as the reader sees it, for the response header. */
   readonly revision: number;
@@ -115,7 +115,7 @@ export interface WriteTxn {
    * Reads a range, including the transaction's own writes. `query.revision` must not exceed `revision`.
    * @throws {CompactedError | FutureRevisionError}
    */
-  range(query: RangeQuery): Found | Missing;
+  range(query: RangeQuery): FoundRange | Missing;
   /** Reads one step of a range without counting it. A step has at most `pairsMax` key-values and a few megabytes. */
   rangeStep(query: RangeQuery, pairsMax: number): RangeStep | Missing;
   /** The live key's state, including this transaction's writes; undefined if there is none. */
@@ -278,7 +278,7 @@ export interface Store {
   /** Resolves when no write is in progress; undefined if there is none now. */
   whenWritten(): Promise<void> | undefined;
   /** @throws {CompactedError | FutureRevisionError} */
-  range(query: RangeQuery): Found | Missing;
+  range(query: RangeQuery): FoundRange | Missing;
   /** Returns the live key's state at the current revision, or "changing" if the open transaction has written it. */
   state(key: Key): KeyState | "changing" | undefined;
   /**

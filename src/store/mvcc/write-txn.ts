@@ -7,7 +7,7 @@ import {
   type Change,
   type ChangedSpan,
   type Deleted,
-  type Found,
+  type FoundRange,
   type Key,
   type KeyState,
   listedBytesMax,
@@ -87,7 +87,7 @@ export class StoreWriteTxn implements WriteTxn {
     return keysToDelete;
   }
 
-  range(query: RangeQuery): Found | Missing {
+  range(query: RangeQuery): FoundRange | Missing {
     const result = readRange(this.#view(), query);
     if (result.kind === "missing") return result;
     return { ...result, payloads: retainable(result.payloads, this.#target.history.cache) };

@@ -6,7 +6,7 @@ import type { TreeNode } from "./tree.ts";
 /** A listing with more characters than this is written in pieces. */
 const shortTextMax = 16 * 1024;
 
-interface Found {
+interface FoundNode {
   readonly path: string;
   readonly node: TreeNode;
   /** The store's index at the time of the read. */
@@ -23,7 +23,7 @@ export class NodeSnapshot {
   #begin = "";
   #isShort = false;
 
-  constructor(found: Found, options: Omit<ListingOptions, "root">) {
+  constructor(found: FoundNode, options: Omit<ListingOptions, "root">) {
     const { path, node, index, freeze } = found;
     this.index = index;
     this.#node = node;

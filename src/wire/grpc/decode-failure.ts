@@ -1,4 +1,4 @@
-import { InvariantError } from "../../platform/base/index.ts";
+import { errorMessage, InvariantError } from "../../platform/base/index.ts";
 import { formatGoError, ProtobufError } from "../protobuf/index.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
@@ -8,7 +8,7 @@ import { StatusCode, StatusError } from "./status.ts";
  */
 export function decodeFailure(what: string, error: unknown): StatusError | InvariantError {
   if (error instanceof InvariantError) return error;
-  const words = error instanceof Error ? error.message : String(error);
+  const words = errorMessage(error);
   const text = error instanceof ProtobufError ? formatGoError(error) : words;
   return new StatusError(StatusCode.internal, `grpc: ${what} ${text}`);
 }

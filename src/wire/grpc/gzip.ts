@@ -1,5 +1,7 @@
 // Compressed messages, received from and sent to clients.
+
 import { constants, gunzipSync, gzipSync } from "node:zlib";
+import { errorMessage } from "../../platform/base/index.ts";
 import type { HeaderPair } from "../http2/index.ts";
 import { prefixBytes, writePrefix } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";
@@ -26,10 +28,7 @@ export function decompressMessage(bytes: Buffer, maxBytes: number): Buffer {
           StatusCode.resourceExhausted,
           `grpc: message after decompression larger than max (${maxBytes + 1} vs. ${maxBytes})`,
         )
-      : new StatusError(
-          StatusCode.internal,
-          `grpc: failed to decompress the received message: ${(cause as Error).message}`,
-        );
+      : new StatusError(StatusCode.internal, `grpc: failed to decompress the received message: ${errorMessage(cause)}`);
   }
 }
 

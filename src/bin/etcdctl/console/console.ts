@@ -8,7 +8,7 @@ import { listProxies } from "../../../admin/cluster/list-proxies.ts";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
 import { ClusterConsoleApi } from "../../../console/index.ts";
 import { formatHostPort, isLoopback, urlHost } from "../../../platform/address/index.ts";
-import { shellQuote } from "../../../platform/base/index.ts";
+import { errorMessage, shellQuote } from "../../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -185,6 +185,6 @@ async function orCliError<T>(work: () => Promise<T>): Promise<T> {
     return await work();
   } catch (error) {
     if (error instanceof CliError) throw error;
-    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+    throw new CliError(exitCodes.error, errorMessage(error), { cause: error });
   }
 }

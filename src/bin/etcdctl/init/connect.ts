@@ -1,7 +1,7 @@
 // How a machine that is not set up yet reaches its cluster.
 
 import type { ConnectOptions } from "../../../admin/connection.ts";
-import { type Secured, secureJoining } from "../../../admin/init/secure-cluster.ts";
+import { secureJoining, type TlsSetup } from "../../../admin/init/secure-cluster.ts";
 import type { CliInvocation, FlagValues } from "../../../platform/cli/index.ts";
 import { clientOptions, resolveEndpoints } from "../connection.ts";
 
@@ -9,7 +9,7 @@ import { clientOptions, resolveEndpoints } from "../connection.ts";
 export async function useMemberCertificate(
   flags: FlagValues,
   plan: Parameters<typeof secureJoining>[0],
-): Promise<Secured | undefined> {
+): Promise<TlsSetup | undefined> {
   const secured = await secureJoining(plan);
   if (secured === undefined || flags.isGiven("cert")) return secured;
   const { caFile, certFile, keyFile } = secured.tls;

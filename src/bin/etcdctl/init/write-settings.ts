@@ -12,7 +12,7 @@ import { type Joined, joinCluster } from "../../../admin/init/join-cluster.ts";
 import { nextSteps } from "../../../admin/init/next-steps.ts";
 import { describeLostSettings, parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { Plan } from "../../../admin/init/plan.ts";
-import { type Secured, withRenewal } from "../../../admin/init/secure-cluster.ts";
+import { type TlsSetup, withRenewal } from "../../../admin/init/secure-cluster.ts";
 import { parseConf } from "../../../admin/settings/edit-conf.ts";
 import { MachineConfig } from "../../../admin/settings/machine-config.ts";
 import {
@@ -41,7 +41,7 @@ interface Setup {
   readonly plan: Plan;
   readonly isInteractive: boolean;
   /** The certificate of a joining member. */
-  readonly secured: Secured | undefined;
+  readonly secured: TlsSetup | undefined;
   /** The cluster of a joining member, before this command has changed it. */
   readonly found: Joined | undefined;
   /** Whether the member still has to be added to that cluster. */

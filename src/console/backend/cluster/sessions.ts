@@ -1,7 +1,7 @@
 // Access control for the console of an etcdctl with its own credentials. Sessions need its password, typed or from the
 // printed link.
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
-import type { Clock } from "../../../platform/base/index.ts";
+import { type Clock, sleep } from "../../../platform/base/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../wire/http/index.ts";
 import { type ConsoleError, pageHeaders } from "../../index.ts";
 
@@ -74,7 +74,7 @@ export class Sessions {
     this.#waiting += 1;
     this.#lastCheck = this.#lastCheck.then(async () => {
       const isRight = isEqual(given, password);
-      if (!isRight) await new Promise<void>((resolve) => void clock.after(wrongPauseMs, resolve));
+      if (!isRight) await sleep(clock, wrongPauseMs);
       this.#waiting -= 1;
       return isRight;
     });

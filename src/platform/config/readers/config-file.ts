@@ -1,7 +1,8 @@
+import { errorMessage } from "../../base/index.ts";
 import { ConfigError } from "../config-error.ts";
 import { redactValue } from "../settings.ts";
 import { decodeFileText, type FileText, replacementCharacter } from "./file-text.ts";
-import type { Given, ParsedSource } from "./parsed-source.ts";
+import type { GivenValue, ParsedSource } from "./parsed-source.ts";
 
 /** Largest configuration file, in bytes. Etcd's own sample with every setting is 6 KiB. */
 export const configFileBytesMax = 1024 * 1024;
@@ -27,7 +28,7 @@ export function configFileStyle(text: string): "yaml" | "environment" {
  * a start without a file does not pay for them.
  * @throws {ConfigError} If the file cannot be read or is invalid.
  */
-export async function readConfigFile(named: Given, readFile: ReadFile): Promise<ParsedSource> {
+export async function readConfigFile(named: GivenValue, readFile: ReadFile): Promise<ParsedSource> {
   const { text, isDamaged } = await readText(named, readFile);
   const parsed = await readStyle(text, named.text);
   if (isDamaged) rejectLostCharacters(parsed.givens);
@@ -46,7 +47,7 @@ async function readStyle(text: string, path: string): Promise<ParsedSource> {
 }
 
 /** Invalid UTF-8 is tolerated in comments but rejected in values, which would be misread. */
-function rejectLostCharacters(givens: readonly Given[]): void {
+function rejectLostCharacters(givens: readonly GivenValue[]): void {
   const given = givens.find(({ text }) => text.includes(replacementCharacter));
   if (given === undefined) return;
   throw new ConfigError({
@@ -59,7 +60,7 @@ function rejectLostCharacters(givens: readonly Given[]): void {
   });
 }
 
-async function readText(named: Given, readFile: ReadFile): Promise<FileText> {
+async function readText(named: GivenValue, readFile: ReadFile): Promise<FileText> {
   const readError = (reason: string, allowed: string) =>
     new ConfigError({
       setting: "config-file",
@@ -73,7 +74,7 @@ async function readText(named: Given, readFile: ReadFile): Promise<FileText> {
   try {
     bytes = await readFile(named.text);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw readError(reason, "the path of a readable file");
   }
   if (bytes.length > configFileBytesMax) {

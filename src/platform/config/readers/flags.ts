@@ -6,7 +6,7 @@ import { ConfigError, type ConfigErrorDetails } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
 import { redactValue } from "../settings.ts";
 import { findRow, ignoredFlags, settingByFlag } from "../table/settings-table.ts";
-import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
+import type { ConfigWarning, GivenValue, ParsedSource } from "./parsed-source.ts";
 
 type CommandLine = { readonly kind: "help" } | ({ readonly kind: "flags" } & ParsedSource);
 
@@ -17,7 +17,7 @@ const flagsAllowed = "the flags that etcd --help lists";
  * @throws {ConfigError} With exit code 2 for what Go's flag package rejects, 1 for extra words.
  */
 export function readCommandLine(argv: readonly string[]): CommandLine {
-  const givens: Given[] = [];
+  const givens: GivenValue[] = [];
   const warnings: ConfigWarning[] = [];
   let next = 0;
   while (next < argv.length) {

@@ -3,7 +3,7 @@ import type { Source } from "../source.ts";
 import type { SettingName } from "../table/settings-table.ts";
 
 /** One setting from one source, not yet parsed. */
-export interface Given {
+export interface GivenValue {
   readonly setting: SettingName;
   /** The name that was used: the flag of the setting or one of its aliases. */
   readonly flag: string;
@@ -19,6 +19,6 @@ export interface ConfigWarning {
 
 /** The settings of one source, in its own order: if one is given twice, the later value wins. */
 export interface ParsedSource {
-  readonly givens: readonly Given[];
+  readonly givens: readonly GivenValue[];
   readonly warnings: readonly ConfigWarning[];
 }

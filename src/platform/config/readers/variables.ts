@@ -3,7 +3,7 @@ import { nearestName } from "../nearest-name.ts";
 import type { Source } from "../source.ts";
 import { toVariableName } from "../table/setting.ts";
 import { ignoredFlags, settingByVariable } from "../table/settings-table.ts";
-import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
+import type { ConfigWarning, GivenValue, ParsedSource } from "./parsed-source.ts";
 
 export interface Variable {
   readonly name: string;
@@ -26,7 +26,7 @@ const backupPrefix = "ETCD_BACKUP_";
 
 /** As in upstream etcd, an empty value is treated as unset, and an unknown name only causes a warning. */
 export function readVariables(variables: Iterable<Variable>): ParsedSource {
-  const givens: Given[] = [];
+  const givens: GivenValue[] = [];
   const warnings: ConfigWarning[] = [];
   for (const { name, value, source } of variables) {
     if (!name.startsWith("ETCD_") || name.startsWith(backupPrefix) || value === "") continue;

@@ -2,6 +2,7 @@
 // separate maps. Scalars are used as written and parsed like any other value, so that large numbers stay exact and
 // "off" is a word. Lists may be YAML lists or comma-separated; durations may be whole nanoseconds; null means not
 // given.
+
 import {
   type Document,
   isAlias,
@@ -14,11 +15,12 @@ import {
   parseDocument,
   type YAMLMap,
 } from "yaml";
+import { errorMessage } from "../../base/index.ts";
 import { ConfigError } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
 import { redactValue } from "../settings.ts";
 import { findRow, type NamedSetting, settingByYamlPath } from "../table/settings-table.ts";
-import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
+import type { ConfigWarning, GivenValue, ParsedSource } from "./parsed-source.ts";
 
 /** Matches the keys of settings whose values must never appear in a message. */
 const namesSecret = /(?:user(?:name)?|password)["']?\s*[:=]/i;
@@ -47,7 +49,7 @@ class YamlReader {
   readonly #path: string;
   readonly #text: string;
   readonly #lines = new LineCounter();
-  readonly #givens: Given[] = [];
+  readonly #givens: GivenValue[] = [];
   readonly #warnings: ConfigWarning[] = [];
 
   constructor(text: string, path: string) {
@@ -72,7 +74,7 @@ class YamlReader {
       const options = { lineCounter: this.#lines, uniqueKeys: false, logLevel: "error" } as const;
       document = parseDocument(this.#text, options);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       throw this.#syntaxError(reason, { line: 1, given: "" });
     }
     const syntaxError = document.errors[0];

@@ -1,6 +1,6 @@
 // String settings with their own syntax.
 
-import { parseLogRotation } from "../../base/index.ts";
+import { errorMessage, parseLogRotation } from "../../base/index.ts";
 import { type Rule, ruleViolation } from "./rule.ts";
 
 const authTokenKind: Rule = (resolved) => {
@@ -40,7 +40,7 @@ const rotationConfig: Rule = (resolved) => {
     return [];
   } catch (error) {
     const allowed = "a JSON object with maxsize, maxage, maxbackups, localtime, compress";
-    return [ruleViolation(resolved, ["logRotationConfigJson"], { reason: (error as Error).message, allowed })];
+    return [ruleViolation(resolved, ["logRotationConfigJson"], { reason: errorMessage(error), allowed })];
   }
 };
 

@@ -1,5 +1,5 @@
 // Each renewal is a call of its own to a member, so it fails over like a read.
-import { type Clock, Queue, TransientMap } from "../../../platform/base/index.ts";
+import { type Clock, Queue, sleep, TransientMap } from "../../../platform/base/index.ts";
 import { type BidiCall, type ServerCall, type ServiceMethod, streaming } from "../../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { streamLimits } from "../limits.ts";
@@ -44,7 +44,7 @@ export class SharedRenewals {
 
   #begin(key: string, send: () => Promise<Buffer>): Promise<Buffer> {
     const response = send();
-    const pause = this.#intervalMs > 0 && new Promise<void>((resolve) => this.#clock.after(this.#intervalMs, resolve));
+    const pause = this.#intervalMs > 0 && sleep(this.#clock, this.#intervalMs);
     const done = Promise.allSettled([response, pause]);
     this.#leases.delete(key);
     this.#leases.add(key, { done });

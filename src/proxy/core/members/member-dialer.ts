@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { CallLimit } from "../../../client/policy/index.ts";
-import type { MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import { errorMessage, type MonotonicMs, type Timer } from "../../../platform/base/index.ts";
 import { upstreamLimits } from "../limits.ts";
 import type { Member, UpstreamDeps } from "./member.ts";
 import { type Lane, MemberLink } from "./member-link.ts";
@@ -136,7 +136,7 @@ export class MemberDialer {
         if (this.#dials.get(url) !== dial) socket.on("error", () => {}).destroy();
         else link = this.#handshake(socket, { url, lane, onReady, fail });
       },
-      (error: unknown) => fail(error instanceof Error ? error.message : String(error)),
+      (error: unknown) => fail(errorMessage(error)),
     );
   }
 

@@ -1,7 +1,7 @@
 // Keeps the connections to the cluster up to date.
 import { readFile } from "node:fs/promises";
 import type { TlsOptions } from "../../../client/light/index.ts";
-import type { Clock, Logger } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger } from "../../../platform/base/index.ts";
 import { FileWatcher } from "../../../platform/reload/index.ts";
 import { findCommonName, readCertificates } from "../../../platform/tls/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
@@ -36,7 +36,7 @@ export async function reloadFiles(cluster: Cluster, certFile: string, logger: Lo
     return true;
   } catch (error) {
     logger.error("cannot use the TLS files for the cluster; open connections keep the old ones", {
-      error: (error as Error).message,
+      error: errorMessage(error),
     });
     return false;
   }
@@ -58,7 +58,7 @@ export function followMembers(cluster: Cluster, intervalMs: number, { clock, log
     } catch (error) {
       logger.warn("cannot look up the members of the cluster", {
         endpoints: cluster.endpoints,
-        error: (error as Error).message,
+        error: errorMessage(error),
       });
     }
     clock.after(intervalMs, poll);

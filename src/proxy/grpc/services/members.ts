@@ -1,7 +1,7 @@
 // The proxies in front of a cluster. Their clients see them as the members.
 
 import type { Namespace } from "../../../client/namespace/index.ts";
-import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../../../platform/base/index.ts";
 import { type ServerMethod, unary } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -157,5 +157,5 @@ export class Registration {
 }
 
 function formatError(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

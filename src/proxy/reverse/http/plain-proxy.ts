@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { text as readText } from "node:stream/consumers";
 import { realMembersField } from "../../../client/light/index.ts";
 import { isLoopback, stripPort } from "../../../platform/address/index.ts";
-import { EtcdError, etcdErrors, type Reservation, type Turns } from "../../../platform/base/index.ts";
+import { EtcdError, errorMessage, etcdErrors, type Reservation, type Turns } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
   chooseTurnWeight,
@@ -189,6 +189,6 @@ export class PlainProxy {
 
 function toErrorResponse(error: unknown): HttpResponse {
   if (error instanceof EtcdError) return tooManyRequests;
-  const text = error instanceof Error ? error.message : String(error);
+  const text = errorMessage(error);
   return textResponse(error instanceof NoMemberError ? 503 : 502, `etcdproxy: ${text}\n`);
 }

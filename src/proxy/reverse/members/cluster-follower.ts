@@ -1,5 +1,5 @@
 import { includesUrl } from "../../../platform/address/index.ts";
-import { type Logger, type Timer, withTls } from "../../../platform/base/index.ts";
+import { errorMessage, type Logger, type Timer, withTls } from "../../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { MemberPool, type ProbeResult, probeCall, type UpstreamDeps, upstreamLimits } from "../../core/index.ts";
 import { followLimits } from "../limits.ts";
@@ -220,7 +220,7 @@ export class ClusterFollower {
 
   /** Logs a repeated failure only once. */
   #logFailure(where: string, error: unknown): void {
-    const text = error instanceof Error ? error.message : String(error);
+    const text = errorMessage(error);
     if (text === this.#failure) return;
     this.#failure = text;
     this.#deps.logger.warn("cannot fetch the member list", { from: where, error: text });

@@ -26,7 +26,7 @@ function source(health: Partial<HealthSource> = {}): EndpointSource {
       activeAlarms: () => [],
       hasLeader: () => true,
       isLearner: () => false,
-      diskTrouble: () => undefined,
+      diskFault: () => undefined,
       slowness: () => undefined,
       checkRead: async () => {},
       healthAnswered() {},
@@ -93,14 +93,14 @@ test("/health responds as etcd does", async () => {
 });
 
 test("/readyz lists its checks, and each has its own path", async () => {
-  const trouble = { diskTrouble: () => "no space left on device" };
+  const fault = { diskFault: () => "no space left on device" };
   const ask = async (url: string, health: Partial<HealthSource> = {}) =>
     String((await clientEndpoints(source(health), openRules).handle(get(url))).body);
   assert.equal(await ask("/readyz"), "ok\n");
   assert.match(await ask("/readyz?verbose"), /^\[\+\]data_corruption ok\n[\s\S]*\nok\n$/);
-  assert.match(await ask("/readyz", trouble), /\[-\]disk_writable failed: no space left on device\n/);
-  assert.equal(await ask("/readyz?exclude=disk_writable", trouble), "ok\n");
-  assert.equal(await ask("/livez", trouble), "ok\n");
+  assert.match(await ask("/readyz", fault), /\[-\]disk_writable failed: no space left on device\n/);
+  assert.equal(await ask("/readyz?exclude=disk_writable", fault), "ok\n");
+  assert.equal(await ask("/livez", fault), "ok\n");
   assert.equal(await ask("/livez/serializable_read"), "ok\n");
   const slow = { slowness: () => "a write to the log takes 612 ms" };
   assert.equal(await ask("/livez", slow), "ok\n");

@@ -1,3 +1,4 @@
+import { errorMessage } from "../../../platform/base/index.ts";
 import {
   type HttpHandler,
   type HttpRequest,
@@ -15,7 +16,7 @@ export interface HealthSource {
   hasLeader(): boolean;
   isLearner(): boolean;
   /** Why writes cannot be persisted at the moment; undefined if they can. */
-  diskTrouble(): string | undefined;
+  diskFault(): string | undefined;
   /** Why the member is too slow to be the leader; undefined if it is not. */
   slowness(): string | undefined;
   /** Reads like a client: `serializable` from this member alone, otherwise linearizable. */
@@ -55,8 +56,8 @@ async function findReason(
     const name = nameOfAlarm(alarm);
     if (!excluded.has(name)) return `ALARM ${name}`;
   }
-  const trouble = source.diskTrouble();
-  if (trouble !== undefined) return `DISK ${trouble}`;
+  const fault = source.diskFault();
+  if (fault !== undefined) return `DISK ${fault}`;
   if (!serializable && !source.hasLeader()) return "RAFT NO LEADER";
   try {
     await source.checkRead({ serializable });
@@ -69,10 +70,6 @@ async function findReason(
 export function nameOfAlarm(alarm: number): string {
   if (alarm === AlarmType.NOSPACE) return "NOSPACE";
   return alarm === AlarmType.CORRUPT ? "CORRUPT" : "UNKNOWN";
-}
-
-function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 type Check = (source: HealthSource) => Promise<void>;
@@ -103,8 +100,8 @@ const checks = {
       }
     },
     disk_writable: async (source) => {
-      const trouble = source.diskTrouble();
-      if (trouble !== undefined) throw new Error(trouble);
+      const fault = source.diskFault();
+      if (fault !== undefined) throw new Error(fault);
     },
     serializable_read: serializableRead,
     linearizable_read: (source) => source.checkRead({ serializable: false }),

@@ -1,3 +1,4 @@
+import { errorMessage } from "../../../platform/base/index.ts";
 import { type Entry, EntryType } from "../../../raft/index.ts";
 import { kindOf } from "../../../store/apply/index.ts";
 import type { EntryContent } from "../../../wire/protobuf/index.ts";
@@ -24,7 +25,7 @@ export class ApplyError extends Error {
   override readonly name = "ApplyError";
 
   constructor({ index, term, type }: EntryDescription, cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     super(`Cannot apply log entry ${index} (term ${term}, type ${type}): ${reason}`, { cause });
     if (cause instanceof Error) this.stack = `${this.name}: ${this.message}\n${cause.stack}`;
   }

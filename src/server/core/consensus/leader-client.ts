@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, etcdError, type Logger } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, errorMessage, etcdError, type Logger, sleep } from "../../../platform/base/index.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
 
 /** A request that only the leader can serve. */
@@ -45,7 +45,7 @@ export class LeaderClient {
       const response = leaderWatch.leader === ownId ? undefined : await this.#forward(call);
       if (response !== undefined) return response;
       if (clock.monotonicMs() >= deadlineMs) throw etcdError("Timeout");
-      await new Promise<void>((resolve) => clock.after(retryMs, resolve));
+      await sleep(clock, retryMs);
     }
   }
 
@@ -58,7 +58,7 @@ export class LeaderClient {
       this.#deps.logger.debug("the leader did not respond; retrying", {
         what: call.what,
         leader: leader.toString(16),
-        error: error instanceof Error ? error.message : String(error),
+        error: errorMessage(error),
       });
       return undefined;
     }

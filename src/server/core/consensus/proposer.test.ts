@@ -28,7 +28,7 @@ function startProposer({ prioritizesRevocations = false, metrics = new Metrics()
     proposals,
     next: noLeader as ProposeResult,
     committed: 0,
-    trouble: undefined as string | undefined,
+    fault: undefined as string | undefined,
     proposed: [] as Buffer[],
     failures: [] as unknown[],
     role: "follower" as Role,
@@ -60,7 +60,7 @@ function startProposer({ prioritizesRevocations = false, metrics = new Metrics()
     timers: new RequestTimers(clock, metrics),
     prioritizesRevocations,
     isKnownToAll: () => true,
-    diskTrouble: () => deps.trouble,
+    diskFault: () => deps.fault,
     applied: () => 0,
     failed: (error) => deps.failures.push(error),
   });
@@ -159,7 +159,7 @@ test("a request is proposed again once another entry is committed in its place",
 
 test("while the disk is full nothing is proposed", async () => {
   const { deps, proposer, proposed } = startProposer();
-  deps.trouble = "the disk is full";
+  deps.fault = "the disk is full";
   await assert.rejects(proposer.request(put), rejectedWith("mvcc: database space exceeded"));
   assert.equal(proposed.length, 0);
 });

@@ -26,7 +26,7 @@ interface ProposerDeps {
   /** The feature gate PriorityRequest. */
   readonly prioritizesRevocations: boolean;
   /** Why writes cannot be persisted right now. While set, nothing is proposed. */
-  diskTrouble(): string | undefined;
+  diskFault(): string | undefined;
   /** Whether all members of the cluster can apply such a request. */
   isKnownToAll(fields: Fields): boolean;
   applied(): number;
@@ -182,7 +182,7 @@ export class Proposer {
   #rejection(data: Buffer, kind: RequestKind | undefined): EtcdError | undefined {
     const { raft, proposals } = this.#deps;
     if (this.#stopped) return etcdError("Stopped");
-    if (this.#deps.diskTrouble() !== undefined) return etcdError("NoSpace");
+    if (this.#deps.diskFault() !== undefined) return etcdError("NoSpace");
     const lag = raft.committedIndex - this.#deps.applied();
     const hasPriority = kind === "leaseRevoke" && this.#deps.prioritizesRevocations;
     if (raft.role === "leader" && lag > (hasPriority ? priorityApplyLagEntriesMax : applyLagEntriesMax)) {

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../../../platform/base/index.ts";
 import { CompactionCheck, type CompactionCheckDeps } from "./compaction-check.ts";
 import { checkPeriodically, type PeriodicCheckDeps } from "./periodic-check.ts";
 
@@ -52,7 +52,7 @@ export class CorruptionMonitor {
     try {
       if (await check()) await raiseAlarm();
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       logger.warn("failed to check hash KV", { error: reason });
     }
   }

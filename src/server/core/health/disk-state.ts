@@ -1,4 +1,4 @@
-import type { Logger } from "../../../platform/base/index.ts";
+import { errorMessage, type Logger } from "../../../platform/base/index.ts";
 
 /** Tracks why writes cannot be persisted. Each component reports and clears its own error. */
 export class DiskState {
@@ -10,7 +10,7 @@ export class DiskState {
   }
 
   /** Why writes cannot be persisted right now; undefined if they can. */
-  get trouble(): string | undefined {
+  get fault(): string | undefined {
     return this.#errors.values().next().value;
   }
 
@@ -27,6 +27,6 @@ export class DiskState {
 
   /** Records that the state or the disk cannot be trusted any more. This error is never cleared. */
   failed(error: unknown): void {
-    this.#errors.set("state", error instanceof Error ? error.message : String(error));
+    this.#errors.set("state", errorMessage(error));
   }
 }

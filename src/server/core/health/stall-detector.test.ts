@@ -23,9 +23,9 @@ function patient() {
     isOvertaken: true,
     unwrittenBytes: 0,
     writingSinceMs: undefined as number | undefined,
-    diskTrouble: undefined as string | undefined,
+    diskFault: undefined as string | undefined,
     successor: 2n as bigint | undefined,
-    handOver: (to: bigint): void => void handedTo.push(to),
+    transferLeadership: (to: bigint): void => void handedTo.push(to),
     steppedAside: (cause: string): void => void causes.push(cause),
   };
   const detector = new StallDetector(deps);
@@ -42,7 +42,7 @@ function patient() {
 test("a healthy leader stays leader", async () => {
   const { care: detector, live, told, handedTo } = patient();
   await live(60_000);
-  assert.equal(detector.trouble, undefined);
+  assert.equal(detector.fault, undefined);
   assert.deepEqual(handedTo, []);
   assert.deepEqual(told, []);
 });
@@ -85,7 +85,7 @@ test("a write that takes half an election timeout makes the leader transfer lead
   assert.deepEqual(handedTo, []);
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
-  assert.match(detector.trouble ?? "", /a WAL write has been pending for 500 ms/);
+  assert.match(detector.fault ?? "", /a WAL write has been pending for 500 ms/);
   await live(5_000);
   assert.deepEqual(handedTo, [2n]);
   assert.deepEqual(causes, ["disk"]);
@@ -103,10 +103,10 @@ test("an event loop blocked for half an election timeout makes the leader transf
 
 test("a full disk makes the leader transfer leadership", async () => {
   const { deps, care: detector, live, handedTo } = patient();
-  deps.diskTrouble = "no space left on device";
+  deps.diskFault = "no space left on device";
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
-  assert.equal(detector.trouble, "no space left on device");
+  assert.equal(detector.fault, "no space left on device");
 });
 
 test("a disk that fills up does not wait for the pause after an earlier transfer", async () => {
@@ -115,7 +115,7 @@ test("a disk that fills up does not wait for the pause after an earlier transfer
   await live(1_000);
   assert.deepEqual(handedTo, [2n]);
   deps.isLeader = true;
-  deps.diskTrouble = "no space left on device";
+  deps.diskFault = "no space left on device";
   await live(1_000);
   assert.deepEqual(handedTo, [2n, 2n]);
 });
@@ -127,25 +127,25 @@ test("when the symptom has been gone for long enough the member may lead again",
   await live(1_000);
   deps.writingSinceMs = undefined;
   await live(recoveryMs - tickMs);
-  assert.notEqual(detector.trouble, undefined);
+  assert.notEqual(detector.fault, undefined);
   await live(tickMs);
-  assert.equal(detector.trouble, undefined);
+  assert.equal(detector.fault, undefined);
   assert.equal(told.at(-1), "member is fast enough to lead again");
 });
 
 test("a slow follower logs it and has no leadership to transfer", async () => {
   const { deps, care: detector, live, handedTo } = patient();
   deps.isLeader = false;
-  deps.diskTrouble = "no space left on device";
+  deps.diskFault = "no space left on device";
   await live(1_000);
   assert.deepEqual(handedTo, []);
-  assert.notEqual(detector.trouble, undefined);
+  assert.notEqual(detector.fault, undefined);
 });
 
 test("a leader without a successor stays until there is one", async () => {
   const { deps, live, handedTo } = patient();
   deps.successor = undefined;
-  deps.diskTrouble = "no space left on device";
+  deps.diskFault = "no space left on device";
   await live(1_000);
   assert.deepEqual(handedTo, []);
   deps.successor = 3n;
@@ -155,7 +155,7 @@ test("a leader without a successor stays until there is one", async () => {
 
 test("a leader that is elected again and still slow waits twice as long each time", async () => {
   const { deps, live, handedTo } = patient();
-  deps.diskTrouble = "no space left on device";
+  deps.diskFault = "no space left on device";
   await live(tickMs);
   await live(pauseMinMs - tickMs);
   assert.equal(handedTo.length, 1);

@@ -12,10 +12,10 @@ interface StallDetectorDeps {
   readonly isOvertaken: boolean;
   readonly unwrittenBytes: number;
   /** Why writes cannot be persisted right now: a full disk. */
-  readonly diskTrouble: string | undefined;
+  readonly diskFault: string | undefined;
   /** The voter that should lead instead; undefined while no other one could. */
   readonly successor: bigint | undefined;
-  handOver(to: bigint): void;
+  transferLeadership(to: bigint): void;
   /** Counts a started leadership transfer in the metrics. */
   steppedAside(cause: Cause): void;
 }
@@ -25,7 +25,7 @@ type Cause = "disk" | "event-loop";
 type State =
   | { readonly kind: "well" }
   /** `lastSeenMs`: when the symptom was seen last. */
-  | { readonly kind: "unwell"; readonly cause: Cause; readonly symptom: string; readonly lastSeenMs: MonotonicMs };
+  | { readonly kind: "stalled"; readonly cause: Cause; readonly symptom: string; readonly lastSeenMs: MonotonicMs };
 
 /** The member has recovered once no symptom was seen for this long. */
 export const recoveryMs = 10_000;
@@ -65,8 +65,8 @@ export class StallDetector {
   }
 
   /** What is wrong with this member; undefined for a healthy one. */
-  get trouble(): string | undefined {
-    return this.#state.kind === "unwell" ? this.#state.symptom : undefined;
+  get fault(): string | undefined {
+    return this.#state.kind === "stalled" ? this.#state.symptom : undefined;
   }
 
   /**
@@ -77,19 +77,19 @@ export class StallDetector {
     const nowMs = this.#deps.clock.monotonicMs();
     const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs;
     this.#dueMs = nowMs + nextInMs;
-    const isDiskFull = this.#deps.diskTrouble !== undefined;
+    const isDiskFull = this.#deps.diskFault !== undefined;
     // A leader with a full disk stops all writes, so an earlier transfer must not delay this one.
     if (isDiskFull && !this.#wasDiskFull) this.#transferredMs = undefined;
     this.#wasDiskFull = isDiskFull;
     const found = this.#detect(nowMs, lateMs);
     if (found !== undefined) this.#markStalled({ ...found, lastSeenMs: nowMs });
     else this.#recover(nowMs);
-    if (this.#state.kind === "unwell") this.#transferLeadership(nowMs, this.#state);
+    if (this.#state.kind === "stalled") this.#transferLeadership(nowMs, this.#state);
   }
 
   #detect(nowMs: MonotonicMs, lateMs: number): { readonly cause: Cause; readonly symptom: string } | undefined {
-    const { diskTrouble, writingSinceMs } = this.#deps;
-    if (diskTrouble !== undefined) return { cause: "disk", symptom: diskTrouble };
+    const { diskFault, writingSinceMs } = this.#deps;
+    if (diskFault !== undefined) return { cause: "disk", symptom: diskFault };
     const writingMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
     if (writingMs >= this.#stallMs) {
       return { cause: "disk", symptom: `a WAL write has been pending for ${Math.round(writingMs)} ms` };
@@ -98,7 +98,7 @@ export class StallDetector {
     return { cause: "event-loop", symptom: `the event loop was blocked for ${Math.round(lateMs)} ms` };
   }
 
-  #markStalled(found: Omit<State & { kind: "unwell" }, "kind">): void {
+  #markStalled(found: Omit<State & { kind: "stalled" }, "kind">): void {
     if (this.#state.kind === "well") {
       this.#deps.logger.warn("member is too slow to lead", {
         cause: found.cause,
@@ -106,7 +106,7 @@ export class StallDetector {
         "limit-ms": this.#stallMs,
       });
     }
-    this.#state = { kind: "unwell", ...found };
+    this.#state = { kind: "stalled", ...found };
   }
 
   #recover(nowMs: MonotonicMs): void {
@@ -115,21 +115,21 @@ export class StallDetector {
     this.#state = { kind: "well" };
   }
 
-  #transferLeadership(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "unwell" }): void {
+  #transferLeadership(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "stalled" }): void {
     const { isLeader, successor, logger } = this.#deps;
     // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
     if (this.#isDueToLoad(nowMs, cause) || !this.#mayTransfer(nowMs)) return;
     logger.warn("slow leader is transferring leadership", { cause, symptom, to: successor.toString(16) });
     this.#deps.steppedAside(cause);
-    this.#deps.handOver(successor);
+    this.#deps.transferLeadership(successor);
   }
 
   /** Whether the load explains the symptom, so that another leader would be no faster. */
   #isDueToLoad(nowMs: MonotonicMs, cause: Cause): boolean {
     const deps = this.#deps;
     if (cause === "event-loop") return this.#isOverloaded();
-    if (deps.diskTrouble !== undefined) return false;
+    if (deps.diskFault !== undefined) return false;
     if (!deps.isOvertaken) return true;
     if (nowMs - deps.writingSinceMs! >= heavyWriteTimeouts * deps.electionTimeoutMs) return false;
     return this.#isOverloaded() || deps.unwrittenBytes > heavyWriteBytes;

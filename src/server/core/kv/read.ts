@@ -9,7 +9,7 @@ import {
   sizeOfField,
 } from "../../../store/apply/index.ts";
 import {
-  type Found,
+  type FoundRange,
   type HeldHistory,
   heldStepBytes,
   heldStepRecords,
@@ -126,7 +126,7 @@ interface OpenRange {
 export function openRange(store: Store, request: RangeRequest): OpenRange {
   const asked = rangeQuery(request);
   // Counting does not need pages.
-  const { revision, count } = store.range({ ...asked, countOnly: true }) as Found;
+  const { revision, count } = store.range({ ...asked, countOnly: true }) as FoundRange;
   const query = asked.revision > 0 ? asked : { ...asked, revision };
   const totals: RangeResult = { kind: "range", revision, payloads: [], more: false, count };
   return { query, totals, held: store.hold(query.revision) };

@@ -46,7 +46,7 @@ function start({ initialElectionTickAdvance = true } = {}) {
     peers: peers as unknown as Peers,
     poke: () => undefined,
     writingSinceMs: () => undefined,
-    diskTrouble: () => undefined,
+    diskFault: () => undefined,
   });
   const become = (role: Role, leader: bigint): void => {
     raft.role = role;

@@ -29,7 +29,7 @@ interface LeadershipDeps {
   /** When the WAL write in progress began; undefined if there is none. */
   writingSinceMs(): MonotonicMs | undefined;
   /** Why writes cannot be persisted right now. */
-  diskTrouble(): string | undefined;
+  diskFault(): string | undefined;
   /** Wakes the raft loop. */
   poke(): void;
 }
@@ -66,7 +66,7 @@ export class Leadership {
   }
 
   #createStallDetector(): StallDetector {
-    const { raft, clock, logger, metrics, writingSinceMs, diskTrouble } = this.#deps;
+    const { raft, clock, logger, metrics, writingSinceMs, diskFault } = this.#deps;
     const successor = (): bigint | undefined => this.successor;
     return new StallDetector({
       clock,
@@ -84,13 +84,13 @@ export class Leadership {
       get writingSinceMs() {
         return writingSinceMs();
       },
-      get diskTrouble() {
-        return diskTrouble();
+      get diskFault() {
+        return diskFault();
       },
       get successor() {
         return successor();
       },
-      handOver: (to) => this.handOver(to),
+      transferLeadership: (to) => this.transferLeadership(to),
       steppedAside: (cause) => metrics.etcd_server_leader_stepped_aside_total.labels(cause).inc(),
     });
   }
@@ -117,7 +117,7 @@ export class Leadership {
 
   /** Why this member should not lead at the moment; undefined for a healthy one. */
   get slowness(): string | undefined {
-    return this.#stallDetector.trouble;
+    return this.#stallDetector.fault;
   }
 
   start(): void {
@@ -200,7 +200,7 @@ export class Leadership {
     });
   }
 
-  handOver(target: bigint): void {
+  transferLeadership(target: bigint): void {
     this.#deps.raft.transferLeader(target);
     this.#deps.poke();
   }
@@ -217,7 +217,7 @@ export class Leadership {
       members: () => cluster.members(),
       activeSinceMs: (id) => peers.activeSinceMs(id),
       moveLeader: (target) => {
-        const transfer = (to: bigint): void => this.handOver(to);
+        const transfer = (to: bigint): void => this.transferLeadership(to);
         // Within an election timeout the transfer has succeeded, or the raft node has aborted it.
         const timeoutMs = this.#options.electionTimeoutMs;
         return moveLeader({ ownId, cluster, leaderWatch: this.watch, transfer, timeoutMs }, target);

@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, type Logger } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, type Logger, sleep } from "../../../platform/base/index.ts";
 import { type Connections, longestConnected } from "../membership/longest-connected.ts";
 
 interface StepDownDeps extends Connections {
@@ -51,7 +51,7 @@ export async function stepDown(deps: StepDownDeps): Promise<void> {
     took: `${Math.round(clock.monotonicMs() - startedMs)}ms`,
   });
   // Stay up to forward requests that other members sent before they learned of the new leader.
-  await new Promise<void>((resolve) => clock.after(lingerMs, resolve));
+  await sleep(clock, lingerMs);
 }
 
 function hex(id: bigint): string {

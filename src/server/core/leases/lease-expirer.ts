@@ -1,5 +1,11 @@
-import type { Clock, LogFields, Logger, Timer } from "../../../platform/base/index.ts";
-import { Slicer } from "../../../platform/base/index.ts";
+import {
+  type Clock,
+  errorMessage,
+  type LogFields,
+  type Logger,
+  Slicer,
+  type Timer,
+} from "../../../platform/base/index.ts";
 import type { Checkpoint, Lessor } from "../../../store/lease/index.ts";
 import { leaseExpiryIntervalMs, leaseRevokesInFlightMax, leaseRevokesPerPassMax } from "../options/limits.ts";
 
@@ -93,7 +99,7 @@ export class LeaseExpirer {
   }
 
   #warn(msg: string, fields: LogFields, error: unknown): void {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     this.#deps.logger.warn(msg, { ...fields, error: reason });
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../../../platform/base/index.ts";
 import type { CompactionPolicy } from "../options/member-options.ts";
 
 /** Interval of revision mode (etcd: revInterval). */
@@ -101,7 +101,7 @@ async function tryCompact(revision: number, { logger, target }: Pick<Deps, "logg
     logger.info("completed auto compaction", { revision });
     return true;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     if (reason.includes("has been compacted")) return true;
     logger.warn("failed auto compaction", { revision, error: reason });
     return false;

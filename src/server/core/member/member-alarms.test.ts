@@ -11,7 +11,7 @@ const { NONE, NOSPACE, CORRUPT } = AlarmType;
 function memberWith(raised: readonly (readonly [bigint, etcdserverpb.AlarmType])[] = []) {
   const all = raised.map(([memberId, alarm]) => AlarmMember.create({ memberId, alarm }));
   const proposed: string[] = [];
-  const disk = { trouble: undefined as string | undefined };
+  const disk = { fault: undefined as string | undefined };
   const cluster = { version: "3.7.0" };
   const alarms = new MemberAlarms({
     id: 1n,
@@ -23,7 +23,7 @@ function memberWith(raised: readonly (readonly [bigint, etcdserverpb.AlarmType])
         return [];
       },
     } as unknown as Proposer,
-    diskTrouble: () => disk.trouble,
+    diskFault: () => disk.fault,
   });
   const active = () => alarms.active().map(({ memberId, alarm }) => [memberId, alarm]);
   return { alarms, active, proposed, disk, cluster };
@@ -32,13 +32,13 @@ function memberWith(raised: readonly (readonly [bigint, etcdserverpb.AlarmType])
 test("a member with a full disk adds one alarm of its own to the cluster's", () => {
   const { active, disk } = memberWith([[2n, CORRUPT]]);
   assert.deepEqual(active(), [[2n, CORRUPT]]);
-  disk.trouble = "no space left";
+  disk.fault = "no space left";
   assert.deepEqual(active(), [
     [2n, CORRUPT],
     [1n, NOSPACE],
   ]);
   const told = memberWith([[1n, NOSPACE]]);
-  told.disk.trouble = "no space left";
+  told.disk.fault = "no space left";
   assert.deepEqual(told.active(), [[1n, NOSPACE]]);
 });
 
@@ -48,7 +48,7 @@ test("alarms are read from the cluster, or from this member only while nothing c
     alarms.request(AlarmRequest.create({ action: AlarmAction.GET, memberId: 0n, alarm }));
   assert.deepEqual(await get(NONE), []);
   assert.deepEqual(proposed, [`${AlarmAction.GET} ${NONE} of 0`]);
-  disk.trouble = "no space left";
+  disk.fault = "no space left";
   assert.equal((await get(NONE)).length, 2);
   assert.deepEqual(
     (await get(CORRUPT)).map(({ memberId }) => memberId),
@@ -68,7 +68,7 @@ test("an alarm is raised only once for a member or the whole cluster", async () 
 
 test("a full disk does not keep an alarm from being raised", async () => {
   const { alarms, proposed, disk } = memberWith();
-  disk.trouble = "no space left";
+  disk.fault = "no space left";
   await alarms.raise(CORRUPT, 0n);
   assert.deepEqual(proposed, [`${AlarmAction.ACTIVATE} ${CORRUPT} of 0`]);
 });

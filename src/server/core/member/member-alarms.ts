@@ -14,7 +14,7 @@ interface AlarmDeps {
   readonly cluster: { readonly version: string | undefined };
   readonly proposer: Pick<Proposer, "request">;
   /** Why writes cannot be persisted right now; undefined if they can. */
-  diskTrouble(): string | undefined;
+  diskFault(): string | undefined;
 }
 
 /** Reads and raises the cluster's alarms. */
@@ -31,8 +31,8 @@ export class MemberAlarms {
    * @throws {EtcdError}
    */
   async request(request: etcdserverpb.AlarmRequest): Promise<Alarms> {
-    const { cluster, diskTrouble, proposer } = this.#deps;
-    if (request.action === AlarmAction.GET && diskTrouble() !== undefined) {
+    const { cluster, diskFault, proposer } = this.#deps;
+    if (request.action === AlarmAction.GET && diskFault() !== undefined) {
       return this.active().filter(({ alarm }) => request.alarm === AlarmType.NONE || alarm === request.alarm);
     }
     // Upstream 3.5 panics when it applies the activation of an unknown alarm.
@@ -49,10 +49,10 @@ export class MemberAlarms {
 
   /** The cluster's alarms, plus NOSPACE for this member while its disk is full, which no log entry can record. */
   active(): Alarms {
-    const { id, diskTrouble } = this.#deps;
+    const { id, diskFault } = this.#deps;
     const alarms = this.replicated();
     const isRaised = alarms.some((a) => a.alarm === AlarmType.NOSPACE && a.memberId === id);
-    if (diskTrouble() === undefined || isRaised) return alarms;
+    if (diskFault() === undefined || isRaised) return alarms;
     return [...alarms, AlarmMember.create({ memberId: id, alarm: AlarmType.NOSPACE })];
   }
 

@@ -15,7 +15,7 @@ import {
   type TxnResult,
 } from "../../../store/apply/index.ts";
 import { anonymous, type Identity, type RequiredPermission } from "../../../store/auth/index.ts";
-import type { Found, HeldHistory, KeyState, Reading } from "../../../store/mvcc/index.ts";
+import type { FoundRange, HeldHistory, KeyState, Reading } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
@@ -203,7 +203,7 @@ export class MemberKv {
   /** The current number of keys in a range. Counting needs no pages. */
   #count({ key, rangeEnd }: Pick<etcdserverpb.RangeRequest, "key" | "rangeEnd">): number {
     const query = rangeQuery(etcdserverpb.RangeRequest.create({ key, rangeEnd, countOnly: true }));
-    return (this.#deps.state.store.range(query) as Found).count;
+    return (this.#deps.state.store.range(query) as FoundRange).count;
   }
 
   #timedReadonlyTxn(

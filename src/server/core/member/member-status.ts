@@ -29,7 +29,7 @@ interface MemberStatusDeps {
   readonly state: Pick<LiveState, "backend" | "store">;
   readonly peers: Pick<Peers, "activeSinceMs" | "findFailure">;
   readonly leadership: Pick<Leadership, "slowness">;
-  readonly disk: Pick<DiskState, "trouble">;
+  readonly disk: Pick<DiskState, "fault">;
   readonly liveness: Liveness;
   readonly repair: Pick<Repair, "condition"> | undefined;
 }
@@ -94,8 +94,8 @@ export class MemberStatus {
   }
 
   /** Why writes cannot be persisted right now; undefined if they can. */
-  get diskTrouble(): string | undefined {
-    return this.#deps.disk.trouble;
+  get diskFault(): string | undefined {
+    return this.#deps.disk.fault;
   }
 
   /** Both the apply loop and the disk make progress: the watchdog checks this every few seconds. */

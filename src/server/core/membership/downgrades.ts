@@ -1,4 +1,4 @@
-import { etcdError, type Logger } from "../../../platform/base/index.ts";
+import { errorMessage, etcdError, type Logger } from "../../../platform/base/index.ts";
 import { isKnownToAll } from "../../../store/apply/index.ts";
 import {
   allMembersSupport,
@@ -74,7 +74,7 @@ export class Downgrades {
       const downgradeInfoSet = DowngradeInfoSetRequest.create({ enabled: true, ver });
       await proposer.request({ downgradeInfoSet });
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       logger.warn("reject downgrade request", { error: reason });
       throw error;
     }

@@ -1,4 +1,4 @@
-import { type Clock, type EtcdError, etcdError, type MonotonicMs } from "../../../platform/base/index.ts";
+import { type Clock, type EtcdError, errorMessage, etcdError, type MonotonicMs } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import type { RaftStatus } from "../../../raft/index.ts";
 import {
@@ -157,7 +157,7 @@ export class MemberChanges {
       metrics.etcd_server_learner_promote_successes.inc();
       return members;
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       metrics.etcd_server_learner_promote_failures.labels(reason).inc();
       throw error;
     }

@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, formatHexId, type Logger } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, formatHexId, type Logger, sleep } from "../../../platform/base/index.ts";
 import type { PublishedChange } from "../../../store/membership/index.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import type { Cluster, ClusterEvent } from "./cluster.ts";
@@ -80,7 +80,7 @@ export class Publisher {
         if (!(error instanceof EtcdError) || error.kind === "Stopped") throw error;
         if (this.#isShown) return;
         logger.warn("failed to publish, trying again", { error: error.message });
-        await new Promise<void>((resolve) => clock.after(retryMs, resolve));
+        await sleep(clock, retryMs);
       }
     }
   }

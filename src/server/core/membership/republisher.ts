@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../../../platform/base/index.ts";
 import type { PublishedChange } from "../../../store/membership/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { ChangeForm, Cluster } from "./cluster.ts";
@@ -73,7 +73,7 @@ export class Republisher {
       }
     } catch (error) {
       // There is no retry here. The next member tries in its time slot, and any later publication starts a new attempt.
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       logger.warn("failed to republish attributes or the cluster version for upstream members", { error: reason });
     }
     this.#timer = undefined;

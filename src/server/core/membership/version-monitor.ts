@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type Timer } from "../../../platform/base/index.ts";
 import { isKnownToAll } from "../../../store/apply/index.ts";
 import { isDowngraded, type MemberVersion, nextClusterVersion } from "../../../store/membership/index.ts";
 import { membershippb } from "../../../wire/protobuf/index.ts";
@@ -71,7 +71,7 @@ export class VersionMonitor {
       await this.#endDowngrade(members);
     } catch (error) {
       if (this.#stopped) return;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#deps.logger.warn("failed to update cluster version", { error: reason });
     } finally {
       this.#checking = false;

@@ -36,7 +36,7 @@ interface DataGuardDeps extends Omit<ScrubberDeps, "writeEntry"> {
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
   readonly raft: Pick<RaftView, "isLeader">;
-  readonly leadership: Pick<Leadership, "handOver">;
+  readonly leadership: Pick<Leadership, "transferLeadership">;
   position(): DataPosition;
 }
 
@@ -166,7 +166,7 @@ export class DataGuard {
     assert(decision.kind !== "start" && decision.kind !== "survey", "damage with all facts is decided");
     // A damaged leader cannot send a snapshot to a lagging member that the majority may need.
     const successor = facts.cluster?.quorum?.intact[0];
-    if (raft.isLeader && successor !== undefined) leadership.handOver(successor.id);
+    if (raft.isLeader && successor !== undefined) leadership.transferLeadership(successor.id);
     if (decision.kind === "repair") {
       // Only the running member has what its damaged WAL has lost, so that is renewed first.
       if (this.#scrubber.logDamage === undefined) this.#restart("damaged", cause);

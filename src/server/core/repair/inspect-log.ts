@@ -1,6 +1,6 @@
 // Reads a member's WAL and raft snapshots, and changes nothing.
 import { dirname, join } from "node:path";
-import { type Clock, type Disk, isUnreadable } from "../../../platform/base/index.ts";
+import { type Clock, type Disk, errorMessage, isUnreadable } from "../../../platform/base/index.ts";
 import { emptyHardState, type Snapshot } from "../../../raft/index.ts";
 import {
   type InspectedWal,
@@ -53,7 +53,7 @@ export async function findLog({ disk, clock, dirs }: DataPlace): Promise<FoundLo
   } catch (error) {
     if (error instanceof WalCorruptionError) return { kind: "broken", cause: error.message };
     if (!isUnreadable(error)) throw error;
-    return { kind: "broken", cause: `Cannot read the WAL in ${dirs.wal} or its snapshot: ${(error as Error).message}` };
+    return { kind: "broken", cause: `Cannot read the WAL in ${dirs.wal} or its snapshot: ${errorMessage(error)}` };
   }
 }
 

@@ -10,7 +10,7 @@ export async function closeState(
   state: LiveState,
   { disk, snapshots }: { readonly disk: DiskState; readonly snapshots: Pick<SnapshotManager, "settled"> },
 ): Promise<void> {
-  const isDiskUsable = (): boolean => disk.trouble === undefined;
+  const isDiskUsable = (): boolean => disk.fault === undefined;
   // A commit waits for a full disk until the backend is closed, and the disk can become full during any step below.
   let closing = isDiskUsable() ? undefined : state.backend.close();
   state.backend.onDiskFull(() => {

@@ -56,12 +56,12 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
   const { memberId: ownId, clusterId } = parts.log.identity;
   const { watch: leaderWatch } = leadership;
   const { queries } = peers;
-  const transfer = (target: bigint): void => guardRaft(() => leadership.handOver(target), parts.failed);
+  const transfer = (target: bigint): void => guardRaft(() => leadership.transferLeadership(target), parts.failed);
   const liveness = new Liveness(workInProgress(raft, parts), { clock, logger });
   const leaderClient = new LeaderClient({ ownId, leaderWatch, clock, logger, timeoutMs });
   const passwords = new PasswordQueue(credentials);
   const consensus = { raft, proposer, barrier, appliedWait };
-  const alarms = new MemberAlarms({ id: ownId, state, cluster, proposer, diskTrouble: () => disk.trouble });
+  const alarms = new MemberAlarms({ id: ownId, state, cluster, proposer, diskFault: () => disk.fault });
   const users = new MemberUsers({
     ...consensus,
     state,

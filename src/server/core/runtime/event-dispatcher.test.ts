@@ -32,7 +32,7 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
     applied: (index: number) => void told.push(`leadership applied ${index}`),
     changed: ({ role }: { readonly role: string }) => void told.push(`leadership ${role}`),
     gone: (id: bigint) => void told.push(`leadership: ${id} is gone`),
-    handOver: (to: bigint) => void told.push(`hand over to ${to}`),
+    transferLeadership: (to: bigint) => void told.push(`hand over to ${to}`),
   };
   const dispatcher = new EventDispatcher();
   dispatcher.connect({

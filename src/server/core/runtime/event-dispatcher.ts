@@ -29,7 +29,7 @@ interface EventDispatcherDeps {
   readonly proposer: Pick<Proposer, "retryLeaderless">;
   readonly snapshots: Pick<SnapshotManager, "applied" | "replaced">;
   readonly maintenance: Pick<Maintenance, "applied" | "compact">;
-  readonly leadership: Pick<Leadership, "applied" | "changed" | "gone" | "handOver" | "successor">;
+  readonly leadership: Pick<Leadership, "applied" | "changed" | "gone" | "transferLeadership" | "successor">;
   readonly appliedWait: Pick<AppliedWait, "applied">;
   readonly peers: Pick<Peers, "membersChanged" | "retryHeld"> & {
     readonly stats: Pick<Peers["stats"], "leaderChanged">;
@@ -149,7 +149,7 @@ export class EventDispatcher {
     if (!cluster.isRemoved(ownId)) return;
     // This member is about to stop. Transferring leadership saves the others an election timeout.
     const { successor } = leadership;
-    if (raft.role === "leader" && successor !== undefined) leadership.handOver(successor);
+    if (raft.role === "leader" && successor !== undefined) leadership.transferLeadership(successor);
     removal.begin();
   }
 

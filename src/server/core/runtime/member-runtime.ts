@@ -294,7 +294,7 @@ export class MemberRuntime {
       metrics: metrics.etcd,
       peers: this.#peers,
       writingSinceMs: () => this.#loop.writingSinceMs,
-      diskTrouble: () => this.#disk.trouble,
+      diskFault: () => this.#disk.fault,
       poke: () => this.#loop.poke(),
     });
   }
@@ -332,7 +332,7 @@ export class MemberRuntime {
       clock: this.#deps.clock,
       requestBytesMax: this.#options.requestBytesMax,
       timeoutMs: this.#timeoutMs,
-      diskTrouble: () => this.#disk.trouble,
+      diskFault: () => this.#disk.fault,
       timers: new RequestTimers(this.#deps.clock, this.#deps.metrics.etcd),
       prioritizesRevocations: this.#options.prioritizesRevocations ?? false,
       isKnownToAll: (fields) => mayPropose(fields, this.#deps.cluster.version),

@@ -5,7 +5,7 @@ import type { Backend, BackendSnapshot } from "../../../store/backend/index.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
 import { planStoreImage } from "../../../store/snapshot/index.ts";
 import { clientSnapshotsMax } from "../options/limits.ts";
-import { bytesOf, confState, type Found, fillRandomly, openLive } from "../testing/random-state.ts";
+import { bytesOf, confState, fillRandomly, openLive, type RandomState } from "../testing/random-state.ts";
 import { ClientSnapshots } from "./client-snapshots.ts";
 
 const clock = new EagerClock();
@@ -19,7 +19,7 @@ async function openSnapshots() {
 }
 
 /** Number of open backend snapshots. */
-function countHeld({ live }: Found): () => number {
+function countHeld({ live }: RandomState): () => number {
   let held = 0;
   const backend: Backend = live.backend;
   const take = backend.snapshot.bind(backend);

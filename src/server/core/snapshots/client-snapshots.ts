@@ -1,4 +1,4 @@
-import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
+import { type Clock, type MonotonicMs, sleep } from "../../../platform/base/index.ts";
 import type { ConfState } from "../../../raft/index.ts";
 import type { BackendSnapshot } from "../../../store/backend/index.ts";
 import { planStoreImage, type StoreImage } from "../../../store/snapshot/index.ts";
@@ -122,7 +122,7 @@ class OpenSnapshot implements ClientSnapshot {
     await clock.yield();
     if (raft.lastIndex === this.#lastIndex) return;
     this.#lastIndex = raft.lastIndex;
-    await new Promise<void>((resolve) => clock.after(clientSnapshotPauseMs, resolve));
+    await sleep(clock, clientSnapshotPauseMs);
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { freeBuffer } from "../../../platform/base/index.ts";
+import { errorMessage, freeBuffer } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { FilesSink } from "../../../store/backend/index.ts";
 import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
@@ -95,7 +95,7 @@ function parseManifest(content: Buffer): SnapshotManifest {
   try {
     return decodeManifest(content);
   } catch (error) {
-    throw damaged(`invalid manifest: ${(error as Error).message}`);
+    throw damaged(`invalid manifest: ${errorMessage(error)}`);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import { type ConfState, emptyData, type RaftNode, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
@@ -241,6 +241,6 @@ function includesMember({ voters, learners, votersOutgoing }: ConfState, id: big
 
 function asRejection(error: unknown): SnapshotRejectedError {
   if (error instanceof SnapshotRejectedError) return error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = errorMessage(error);
   return new SnapshotRejectedError(reason, { cause: error });
 }

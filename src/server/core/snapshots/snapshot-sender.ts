@@ -1,4 +1,4 @@
-import { type Clock, formatHexId, type Logger, type Timer } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, formatHexId, type Logger, type Timer } from "../../../platform/base/index.ts";
 import type { ConfState, Message, RaftNode, Snapshot } from "../../../raft/index.ts";
 import type { ConsistentIndex } from "../../../store/backend/index.ts";
 import { planStoreImage, serializeV2State } from "../../../store/snapshot/index.ts";
@@ -66,7 +66,7 @@ export class SnapshotSender {
     this.#build(message).catch((error: unknown) => {
       this.#ended();
       if (this.#stopped) return;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#deps.logger.warn("failed to send database snapshot", {
         "remote-peer-id": formatHexId(message.to),
         error: reason,

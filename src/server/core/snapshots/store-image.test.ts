@@ -15,10 +15,10 @@ import {
   confState,
   contentOf,
   emptyBackend,
-  type Found,
   fillRandomly,
   inPieces,
   openLive,
+  type RandomState,
   stateOptions,
   storeFilesOn,
 } from "../testing/random-state.ts";
@@ -26,11 +26,11 @@ import { successorOfStoreFile } from "./make-successor.ts";
 
 const clock = new EagerClock();
 
-async function imageOf({ live }: Found) {
+async function imageOf({ live }: RandomState) {
   return planStoreImage({ snapshot: await live.backend.snapshot(), confState, clock });
 }
 
-async function imported(image: Buffer, from: Found, index: number) {
+async function imported(image: Buffer, from: RandomState, index: number) {
   const disk = new MemoryDisk();
   await disk.makeDirectory("/snap");
   const storeFiles = storeFilesOn(disk);

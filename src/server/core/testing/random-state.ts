@@ -44,13 +44,13 @@ export const memberIds = [0x1an, 0x2bn, 0xffff_ffff_ffff_fff0n];
 export const confState = { ...emptyConfState, voters: memberIds };
 
 /** A state with members at some log position. */
-export interface Found {
+export interface RandomState {
   readonly disk: MemoryStores;
   readonly loaded: LoadedState;
   readonly live: LiveState;
 }
 
-export async function openLive(options: Partial<StateOptions> = {}): Promise<Found> {
+export async function openLive(options: Partial<StateOptions> = {}): Promise<RandomState> {
   const disk = createMemoryDisk();
   const loaded = await loadState(await disk.open(), { ...stateOptions, ...options });
   const live = new LiveState(loaded, {
@@ -65,7 +65,7 @@ export async function openLive(options: Partial<StateOptions> = {}): Promise<Fou
 
 /** Applies this many random requests of all kinds, starting at an index. */
 export async function fillRandomly(
-  { loaded, live }: Found,
+  { loaded, live }: RandomState,
   random: Random,
   {
     requests,

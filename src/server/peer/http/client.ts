@@ -8,7 +8,7 @@ import {
   request,
 } from "node:http";
 import { createRememberingLookup } from "../../../platform/address/index.ts";
-import type { Clock } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage } from "../../../platform/base/index.ts";
 import { type Environment, PlainAgents } from "../../../platform/dial/index.ts";
 import {
   connectionsPerAddressMax,
@@ -236,7 +236,7 @@ export async function readResponse<T>(
   try {
     return await read(body);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new Error(`Cannot parse the response of ${name}: ${reason}`, { cause });
   }
 }

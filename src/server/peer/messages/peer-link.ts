@@ -2,6 +2,7 @@ import type { ServerResponse } from "node:http";
 import {
   assert,
   type Clock,
+  errorMessage,
   formatHexId,
   type LogFields,
   type Logger,
@@ -270,7 +271,7 @@ export class Pipeline {
       return `responded with ${response.status}: ${reason}`;
     } catch (error) {
       picker.failed(url);
-      return error instanceof Error ? error.message : String(error);
+      return errorMessage(error);
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, type Logger, type MonotonicMs } from "../../../platform/base/index.ts";
 import type { UrlPicker } from "../http/client.ts";
 import type { PeerMetrics } from "../port.ts";
 
@@ -68,7 +68,7 @@ export class Reachability {
   /** No stream could be opened at `url`. */
   dialFailed(url: string, cause: unknown): void {
     const error = cause instanceof AggregateError ? cause.errors[0] : cause;
-    this.#failure = error instanceof Error ? error.message : String(error);
+    this.#failure = errorMessage(error);
     const refusing = this.#refusing;
     if (refusing === undefined) return;
     if (!isConnectionRefused(cause)) {

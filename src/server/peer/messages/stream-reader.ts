@@ -1,6 +1,7 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import {
   type Clock,
+  errorMessage,
   formatHexId,
   type LogFields,
   type Logger,
@@ -132,7 +133,7 @@ export class StreamReader {
         pool: "none",
       });
     } catch (error) {
-      this.#warnOnce(url, error instanceof Error ? error.message : String(error));
+      this.#warnOnce(url, errorMessage(error));
       picker.failed(url);
       this.#retry(dialRetryLongestMs);
       return undefined;

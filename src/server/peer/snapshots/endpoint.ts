@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { formatHexId, type LogFields, type Logger } from "../../../platform/base/index.ts";
+import { errorMessage, formatHexId, type LogFields, type Logger } from "../../../platform/base/index.ts";
 import { MessageType, type ReceivedMessage } from "../../../raft/index.ts";
 import { ByteQueue } from "../codec/byte-queue.ts";
 import { decodeMessage } from "../codec/message.ts";
@@ -16,7 +16,7 @@ export interface SnapshotEndpointOptions extends RaftEndpointOptions {
 }
 
 function formatError(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** Reads the message at the start of the body, which then continues with the first byte after it. */

@@ -1,5 +1,5 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { type Clock, formatHexId, type LogFields } from "../../../platform/base/index.ts";
+import { type Clock, errorMessage, formatHexId, type LogFields } from "../../../platform/base/index.ts";
 import type { Message } from "../../../raft/index.ts";
 import { framedMessage } from "../codec/message-stream.ts";
 import { peerUrl, type UrlPicker } from "../http/client.ts";
@@ -93,7 +93,7 @@ export class SnapshotUploader {
     } catch (error) {
       deps.logger.warn("failed to send database snapshot", {
         url,
-        error: error instanceof Error ? error.message : String(error),
+        error: errorMessage(error),
       });
       return undefined;
     }
@@ -132,7 +132,7 @@ export class SnapshotUploader {
       if (isRemoval(status, reason) && isSameCluster(headers, own)) onRemoved();
       return `responded with ${status}: ${reason}`;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return errorMessage(error);
     }
   }
 }

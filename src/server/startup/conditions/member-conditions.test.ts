@@ -17,7 +17,7 @@ function setUp() {
     status: {
       peers: [{ id: 1n, name: "m1", clientUrls: [], peerUrls: ["https://private:2380"], isLearner: false }],
       dataCondition: { state: "intact", repairs: [] },
-      diskTrouble: undefined as string | undefined,
+      diskFault: undefined as string | undefined,
       writingSinceMs: undefined as number | undefined,
     },
   };
@@ -35,7 +35,7 @@ test("a filling disk is a warning first, and keeps proxies away only when it is 
   const effects = () => [metrics.etcd_server_condition.labels("disk-full").value, rateImpairment(conditions.list())];
   machine.space.usedPercent = 98;
   assert.deepEqual([await codesAfter(4), effects()], [["disk-nearly-full"], [0, 0]]);
-  member.status.diskTrouble = "ENOSPC: /private/wal";
+  member.status.diskFault = "ENOSPC: /private/wal";
   assert.deepEqual([await codesAfter(0), effects()], [["disk-full"], [1, 2]]);
   assert.doesNotMatch(JSON.stringify(conditions.report()), /private/);
 });

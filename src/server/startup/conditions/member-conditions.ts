@@ -115,7 +115,7 @@ export class MemberConditions {
 
   #examineDisk(): Finding[] {
     const { name, member, clock } = this.#sources;
-    if (member.status.diskTrouble !== undefined) return [createCondition("disk-full", name)];
+    if (member.status.diskFault !== undefined) return [createCondition("disk-full", name)];
     const { space } = this.#machine;
     const nowMs = clock.monotonicMs();
     const pendingMs = nowMs - (member.status.writingSinceMs ?? nowMs);

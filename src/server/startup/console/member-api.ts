@@ -25,7 +25,7 @@ import {
   toConsoleMembers,
   type Visitor,
 } from "../../../console/index.ts";
-import { applianceVersion, type Clock } from "../../../platform/base/index.ts";
+import { applianceVersion, type Clock, errorMessage } from "../../../platform/base/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
 import { parseSans, readCertificates } from "../../../platform/tls/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
@@ -102,7 +102,7 @@ export class MemberConsoleApi implements ConsoleApi {
 
   async health(): Promise<ConsoleHealth> {
     const { alarms, clusterId, id, raft, status } = this.#deps.member;
-    const serves = raft.leader !== 0n && alarms.active().length === 0 && status.diskTrouble === undefined;
+    const serves = raft.leader !== 0n && alarms.active().length === 0 && status.diskFault === undefined;
     const isComplete = status.peers.every((peer) => peer.id === id || peer.isReachable);
     return { clusterId: clusterId.toString(16), state: !serves ? "unhealthy" : isComplete ? "healthy" : "degraded" };
   }
@@ -191,7 +191,7 @@ export class MemberConsoleApi implements ConsoleApi {
       try {
         certificates.push(await this.#certificate(file, kind));
       } catch (error) {
-        failures.push(`${kind}: ${(error as Error).message}`);
+        failures.push(`${kind}: ${errorMessage(error)}`);
       }
     }
     return { certificates, failures };

@@ -1,6 +1,7 @@
 import {
   type Disk,
   type DiskFile,
+  errorMessage,
   freeBuffer,
   isMissingFile,
   isUnreadable,
@@ -146,7 +147,7 @@ export class SegmentFile {
       );
     } catch (cause) {
       this.#host.assertReadable();
-      const reason = (cause as Error).message;
+      const reason = errorMessage(cause);
       // The disk has already retried the read.
       if (isUnreadable(cause)) return { reason: `it cannot be read at offset ${position}: ${reason}`, cause };
       throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}: ${reason}`, { cause });
