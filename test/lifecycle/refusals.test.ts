@@ -1,7 +1,8 @@
 // A command that refuses has changed no file. Each case fails at the last check that its command makes.
 import assert from "node:assert/strict";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
+import { parseConf } from "../../src/admin/settings/edit-conf.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { type Host, hangTimeout } from "./host.ts";
 import { addresses, Site } from "./site.ts";
@@ -106,4 +107,23 @@ test("a command that refuses has changed no file", async (t) => {
     assert.match(await m1.ctl("member", "list"), /started, m3/);
     await m1.refuses(["cluster", "recover", ...out], /has not lost its quorum/);
   });
+});
+
+test("settings that cannot be edited stop a move, but no recovery", async (t) => {
+  const site = await Site.create(t, { size: 2, isPlain: true });
+  const [m1, m2] = site.members as [Host, Host];
+  const settings = [...parseConf(readFileSync(m1.at("etcd.conf")))];
+  const yaml = settings
+    .map(([name, value]) => `${name.slice(5).toLowerCase().replaceAll("_", "-")}: ${value}\n`)
+    .join("");
+  writeFileSync(m1.at("etcd.conf"), yaml);
+  await m1.refuses(
+    ["cluster", "move", `m1=${addresses[3]}`, "--yes"],
+    /cannot change ETCD_\w+: etcd gets it from file/,
+  );
+  await m2.kill();
+  const { exit, stderr } = await m1.tryCtl(["cluster", "recover", ...site.restartFlags, "--yes"]);
+  assert.equal(exit, 0, stderr);
+  assert.match(stderr, /Set the initial cluster to m1=/);
+  assert.equal(readFileSync(m1.at("etcd.conf"), "utf8"), yaml);
 });

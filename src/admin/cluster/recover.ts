@@ -254,16 +254,19 @@ async function writeClusterStep({ access, appliances, options }: Context): Promi
     ["ETCD_INITIAL_CLUSTER", appliances.join(",")],
     ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
   ]);
-  const { path } = await editSettings(file, new Map([...settings, ...notForcing]));
+  if (options.settings.forceNewCluster) await editSettings(file, notForcing);
+  // A member with data ignores these settings, so a recovery goes on if they cannot be edited.
+  const config = await editSettings(file, settings).catch((error: Error) => error);
   return {
-    text: `write the recovered cluster to ${path}`,
-    async run() {
+    text: config instanceof Error ? "check the recovered cluster" : `write the recovered cluster to ${config.path}`,
+    async run(reporter) {
       await stopForcing(options);
       // An interrupted run may have added a survivor that has not started yet.
       const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
       await disarmLost({ access, options });
       await access.waitUntilHealthy(options.waitMs, isAwaited);
-      await (await editSettings(file, settings)).write();
+      if (config instanceof Error) reporter.warn(`Set the initial cluster to ${appliances.join()}: ${config.message}`);
+      else await (await editSettings(file, settings)).write();
       return undefined;
     },
   };
