@@ -136,3 +136,15 @@ test("nothing depends on a member until the others have reached it with TLS", as
   );
   assert.doesNotMatch(await m1.ctl("--endpoints", plainUrl(m1), "member", "list"), /https/);
 });
+
+test("a single voter with a learner moves to TLS", { skip: !interrupts && "full tier only" }, async (t) => {
+  const { site, command, sshFlags } = await prepare(t, 1);
+  const [m1, m2] = [site.members[0]!, await site.addHost("m2", site.proxy.address)];
+  const place = [...m2.portFlags, "--data-dir", m2.at("data"), "--out", m2.directory];
+  await m1.ctl("cluster", "grow", `m2=${m2.address}`, ...place, "--no-wait", "--yes");
+  await m2.ctl("init", "--from", m2.at("m2.join"), "--yes");
+  await restart(m2);
+  site.members.push(m2);
+  for (const flags of [[], ["--finish"]]) await m1.ctl(...command, ...sshFlags, ...flags);
+  assert.match(await m1.ctl("member", "list"), /m2, https:.*, https:.*, true/);
+});

@@ -164,7 +164,7 @@ function proxiesStep(survey: TlsSurvey, targets: readonly Target[]): MoveStep {
     return true;
   };
   return remoteStep(survey, {
-    text: `move the proxies to TLS: ${formatNames(targets)}`,
+    text: `move the proxies to TLS: ${targets.map(({ name, address }) => `${name} (${address})`).join(", ")}`,
     change: "proxy",
     targets,
     isDone,

@@ -71,7 +71,10 @@ export async function surveyCluster(connect: ConnectOptions, options: TlsMoveOpt
   const { cert, key } = host.files.pairs[0]!;
   const tls = { caFile: host.files.caBundle[0]!, certFile: cert, keyFile: key };
   const admin = listIdentities(host.name, host.files)[0]!.files.cert;
-  const endpoints = known.flatMap(({ clientUrls }) => clientUrls.map(withTls));
+  // A learner rejects changes, so the voters come first.
+  const endpoints = known
+    .toSorted((a, b) => Number(a.isLearner) - Number(b.isLearner))
+    .flatMap(({ clientUrls }) => clientUrls.map(withTls));
   const clientOptions = { ...connect.clientOptions, endpoints, tls: { ...tls, certFile: admin, keyFile: admin } };
   const secureAccess = new ClusterAccess({ ...connect, clientOptions });
   const access = hasSecurePeers ? secureAccess : new ClusterAccess(connect);
