@@ -68,7 +68,7 @@
         etcd_protected: "{{ etcd_surplus.running | difference(etcd_removable) }}"
       when: etcd_surplus is changed and etcd_removable is not none and etcd_protected | length > 0
 
-    - name: Remove them
+    - name: Remove them # noqa: no-handler
       etcdctl:
         argv: "{{ ['cluster', 'remove'] + etcd_surplus.removed }}"
       when: etcd_surplus is changed

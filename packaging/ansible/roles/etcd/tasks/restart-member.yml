@@ -18,7 +18,7 @@
       etcdctl:
         argv: [cluster, restart, --when-safe, --if-changed]
   rescue:
-    - name: Put the former settings back
+    - name: Put the former settings back # noqa: no-handler
       ansible.builtin.copy:
         content: "{{ etcd_former.stdout_lines | join | b64decode }}"
         dest: /etc/default/etcd
@@ -26,7 +26,7 @@
       no_log: true
       when: etcd_written is changed
 
-    - name: Start the member with them
+    - name: Start the member with them # noqa: no-handler command-instead-of-module
       ansible.builtin.shell: systemctl is-active --quiet etcd || systemctl restart etcd
       changed_when: true
       when: etcd_written is changed

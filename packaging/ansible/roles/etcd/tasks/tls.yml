@@ -7,7 +7,7 @@
 # Each round but the last one serves another member, or all proxies.
 - name: Take the steps
   ansible.builtin.include_tasks: tls-step.yml
-  loop: "{{ ['false', 'true'][:2 if etcd_tls_move == 'finish' and not ansible_check_mode else 1] | product(range(etcd_survey.members | length + 1)) }}"
+  loop: "{{ ['false', 'true'][: 2 if etcd_tls_move == 'finish' and not ansible_check_mode else 1] | product(range(etcd_survey.members | length + 1)) }}"
   loop_control:
     loop_var: etcd_round
 
