@@ -7,7 +7,8 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type ListenOptions, type Server } from "node:net";
 
-const firstPort = 10_000;
+/** `fetch` and browsers refuse to connect to some ports, of which 10080 is the highest. */
+const firstPort = 10_081;
 const ephemeralRange = readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "utf8");
 const firstEphemeralPort = Number.parseInt(ephemeralRange, 10);
 const portCount = firstEphemeralPort - firstPort;
