@@ -1,4 +1,4 @@
-// Host users with a real browser, with release 1.1 and with upstream etcd.
+// Host users with a real browser, a new CA, release 1.1 and upstream etcd.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { test } from "node:test";
@@ -7,6 +7,7 @@ import { missingBrowser, startBrowser } from "../../console/page/browser.ts";
 import { type Host, hangTimeout } from "../../lifecycle/host.ts";
 import { Site } from "../../lifecycle/site.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
+import { copyFiles } from "../../support/copy-files.ts";
 import { EtcdProcess } from "../../support/etcd-process.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { requireUpstream } from "../../support/upstream.ts";
@@ -101,3 +102,18 @@ test("an upstream member grants no host user", async (t) => {
   }
   await awaitPut(web, noUser);
 });
+
+for (const [kind, initFlags] of Object.entries({ shared: [], offline: ["--offline-ca"] })) {
+  test(`the host user survives a rotation of the ${kind} CA`, async (t) => {
+    const site = await Site.create(t, { size: 1, initFlags });
+    const [m1, web] = [site.members[0]!, await site.addProxy("web", "--host-user", "app")];
+    const formerCa = m1.certificate("ca.crt")!;
+    await awaitPut(web, /"revision"/);
+    for (let step = 0; step < 3; step++) {
+      await copyFiles(await m1.ctl("certs", "rotate-ca"), { from: m1, to: [site.proxy, web] });
+    }
+    assert.equal(web.certificate("web-proxy.pem")!.verify(formerCa.publicKey), false);
+    await Promise.all([m1.restart(), web.restart()]);
+    await awaitPut(web, /"revision"/);
+  });
+}
