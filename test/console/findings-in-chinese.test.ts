@@ -9,7 +9,7 @@ const format = formatterFor("zh");
 /** A value for every parameter of every code. */
 const params = {
   ...Object.fromEntries(
-    "reason path setting memberId version endpoint date file unit takenAt"
+    "reason path setting memberId version endpoint date file unit status takenAt"
       .split(" ")
       .map((name) => [name, `<${name}>`]),
   ),
@@ -32,6 +32,9 @@ const params = {
   fsyncMs: 400,
   waitPercent: 70,
   repairs: 2,
+  certificates: 3,
+  urls: ["<url>"],
+  listed: ["<listed>"],
   peers: ["<peer>"],
   unchecked: ["<unchecked>"],
   peerUrls: ["<peerUrl>"],
@@ -40,11 +43,19 @@ const params = {
   clusters: [{ id: "<id>", endpoints: ["<endpoint>"] }],
 };
 
+/** Parameters that select a text. */
+const variants: Record<string, object[]> = {
+  "proxy-no-members": [undefined, "expired", "rejected", "unreachable"].map((reason) => ({ reason })),
+};
+const cases = (Object.keys(doctorCatalog) as (keyof DoctorParams)[]).flatMap((code) =>
+  (variants[code] ?? [{}]).map((variant) => ({ code, variant })),
+);
+
 const valuesIn = (text = "") => (text.match(/<\w+>|\d+(\.\d+)?/g) ?? []).sort();
 
 test("every finding of doctor is translated, with the same values and a remedy if it has one", () => {
-  for (const code of Object.keys(doctorCatalog) as (keyof DoctorParams)[]) {
-    const english = finding(code, "cluster", params as never);
+  for (const { code, variant } of cases) {
+    const english = finding(code, "cluster", { ...params, ...variant } as never);
     const chinese = findingInChinese(JSON.parse(JSON.stringify(english)), format);
     assert.equal(chinese.about, "集群");
     assert.equal("remedy" in chinese, "remedy" in english, code);
