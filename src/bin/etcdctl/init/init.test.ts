@@ -53,7 +53,7 @@ test("a single member listens on localhost unless an address is given", async (t
   const file = join(directory(t), "etcd.conf");
   const { exitCode, stdout, stderr } = await init(["--single", "--skip-check", "--file", file]);
   assert.deepEqual({ exitCode, stderr }, { exitCode: 0, stderr: "" });
-  assert.match(stdout, /^Wrote .*: a single member, default\nNext:\n {2}etcd --config-file /);
+  assert.match(stdout, /^Wrote .*: a single member, default\nNote: .*RETENTION.*\nNext:\n {2}etcd --config-file /);
   assert.deepEqual(inForce(readFileSync(file, "utf8")), [
     "ETCD_NAME=default",
     "ETCD_DATA_DIR=/var/lib/etcd/default",
