@@ -1,13 +1,24 @@
 // Real members have their own machines. Here they share one, unless each has a control group with a fixed CPU quota.
-import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { findOwnGroup } from "../cgroups.ts";
 
 /** Short, so that a member that has used up its share waits some milliseconds, not a tenth of a second. */
 const periodUs = 10_000;
 /** Time not distributed to groups, for the kernel's own threads. */
 const shareOfMachine = 0.9;
+
+/** The directory of this process's group, at the usual mount point of the controller. */
+function findOwnGroup(): string {
+  // One line for each hierarchy: its number, its controllers, and the path of the group.
+  for (const line of readFileSync("/proc/self/cgroup", "utf8").split("\n")) {
+    const [, controllers, path] = line.split(":");
+    if (path !== undefined && controllers?.split(",").includes("cpu")) {
+      return join("/sys/fs/cgroup/cpu", path);
+    }
+  }
+  throw new Error("the cgroup v1 cpu controller is not available");
+}
 
 /** Control groups below the one of this process, with equal CPU quotas. */
 export class CpuQuotas {
@@ -26,7 +37,7 @@ export class CpuQuotas {
 
   /** @throws {Error} if this process may not create control groups, or they are of version 2. */
   static make(count: number): CpuQuotas {
-    const own = findOwnGroup("cpu");
+    const own = findOwnGroup();
     const groups = Array.from({ length: count }, (_, n) => join(own, `etcd-bench-${process.pid}-${n}`));
     const made = new CpuQuotas(own, groups);
     const quotaUs = Math.round(CpuQuotas.shareOf(count) * periodUs);

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { MemoryLimit } from "../cgroups.ts";
+import { explainNoMemoryCgroup, MemoryCgroup } from "../../test/support/memory-cgroup.ts";
 import { runLoad } from "../load/closed-loop.ts";
 import type { Measured } from "../measured.ts";
 import { paths, rangeMessage } from "../messages.ts";
@@ -81,9 +81,9 @@ function limitedRow(what: string, { mebibytes, measure }: { mebibytes: number; m
     target: mebibytes,
     targetOf: "appliance",
     rounds: 1,
-    unavailable: MemoryLimit.unavailable,
+    unavailable: explainNoMemoryCgroup,
     run: (kind) => {
-      const limit = new MemoryLimit(mebibytes * 2 ** 20);
+      const limit = new MemoryCgroup(mebibytes * 2 ** 20);
       return measure(kind, limit.launcher).finally(() => limit.remove());
     },
   };

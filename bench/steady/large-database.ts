@@ -7,7 +7,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { MemoryLimit } from "../cgroups.ts";
+import { explainNoMemoryCgroup, MemoryCgroup } from "../../test/support/memory-cgroup.ts";
 import { fetchStatus, waitForCatchUp } from "../cluster/cluster.ts";
 import { quantile } from "../load/closed-loop.ts";
 import { keyOrder } from "../load/key-order.ts";
@@ -30,7 +30,7 @@ interface Figures extends SteadyFigures {
 }
 
 /** Runs one of the appliance's tools under the memory limit, and returns its output. */
-async function runTool(limit: MemoryLimit, tool: "etcdctl" | "etcdutl", args: readonly string[]): Promise<string> {
+async function runTool(limit: MemoryCgroup, tool: "etcdctl" | "etcdutl", args: readonly string[]): Promise<string> {
   const [program, ...words] = [...limit.launcher, join(dirname(programOf("appliance")), tool), ...args];
   return (await promisify(execFile)(program!, words)).stdout;
 }
@@ -78,12 +78,12 @@ async function measure(first: Server, second: Server, { limit, backup }: Surroun
 
 interface Surroundings {
   /** Of the first member, whose machine also runs the tools. */
-  readonly limit: MemoryLimit;
+  readonly limit: MemoryCgroup;
   readonly backup: string;
 }
 
 const ofRun = sharedRun(async (kind) => {
-  const limits = [new MemoryLimit(memoryBytes), new MemoryLimit(memoryBytes)];
+  const limits = [new MemoryCgroup(memoryBytes), new MemoryCgroup(memoryBytes)];
   const directory = await mkdtemp(join(tmpdir(), "etcd-bench-backup-"));
   const servers = await Server.prepareCluster(kind, {
     members: 2,
@@ -102,7 +102,7 @@ const ofRun = sharedRun(async (kind) => {
 function findObstacle(): string | undefined {
   const { bavail, bsize } = statfsSync(tmpdir());
   if (bavail * bsize < diskBytes) return `${tmpdir()} has less than ${Math.ceil(diskBytes / 2 ** 30)} GiB free`;
-  return MemoryLimit.unavailable();
+  return explainNoMemoryCgroup();
 }
 
 const figures: readonly (readonly [name: string, unit: string, target: number, (figures: Figures) => number])[] = [

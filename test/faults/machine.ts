@@ -4,7 +4,7 @@ import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import { applianceVersion } from "../../src/platform/base/index.ts";
 import { DatagramReceiver } from "../../src/platform/host/testing/datagram-receiver.ts";
-import type { Host } from "../lifecycle/host.ts";
+import type { Host } from "../support/hosts/host.ts";
 import { ownCommand } from "../support/own-command.ts";
 
 export const quotaBytes = 48 * 2 ** 20;

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Machine } from "../admin/backup/restored-member.ts";
-import { ServiceManager } from "../admin/backup/service-manager.ts";
 import { etcdutlOutput, startOn } from "../bin/etcdutl/etcdutl.ts";
 import { ClusterMember } from "../support/cluster/member.ts";
+import { ServiceHost } from "../support/hosts/service-host.ts";
+import { ServiceManager } from "../support/hosts/service-manager.ts";
 import { asRoot, type BackupContents, type Contents, contentsOf, endings, etcdctl, withoutIds } from "./contents.ts";
 import { archives, isRelease, migratedArchives, migrationMessage, unpack } from "./samples.ts";
 
@@ -49,7 +49,7 @@ for (const archive of archives) {
     await assertRestored((await startOn(t, "appliance", dataDir, flags)).server.endpoint, snapshot);
 
     const services = await ServiceManager.start(t, directory);
-    const [machine] = await Machine.start(["m1"], { t, directory, services, settings: { ETCD_ENABLE_V2: "true" } });
+    const [machine] = await ServiceHost.start(["m1"], { directory, services, settings: { ETCD_ENABLE_V2: "true" } });
     const points = [
       [`--revision=${middle.revision}`, middle.contents],
       ["--latest", latest],

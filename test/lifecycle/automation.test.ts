@@ -5,7 +5,7 @@ import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:f
 import { test } from "node:test";
 import { applianceVersion } from "../../src/platform/base/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
-import { type Host, hangTimeout } from "./host.ts";
+import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import { addresses, Site } from "./site.ts";
 
 const json = async (host: Host, ...args: string[]) => JSON.parse(await host.ctl(...args, "-w", "json"));

@@ -6,8 +6,8 @@ import { generateIdentity, identityToRecipient } from "age-encryption";
 import { lastRecorded } from "../admin/backup/recording.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { EtcdProcess } from "../support/etcd-process.ts";
+import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import { ServerLog } from "../support/server-log.ts";
-import { type Host, hangTimeout } from "./host.ts";
 import type { Site } from "./site.ts";
 
 const copyScript = `#!/bin/sh

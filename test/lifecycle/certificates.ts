@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { eventually } from "../support/cluster/eventually.ts";
-import { hangTimeout } from "./host.ts";
+import { hangTimeout } from "../support/hosts/host.ts";
 import { dayMs, type Site } from "./site.ts";
 
 /** Renewal is due with a third of a year left. */

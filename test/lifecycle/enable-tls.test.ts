@@ -9,7 +9,7 @@ import { byTier } from "../../src/platform/base/testing/test-run.ts";
 import { restartCommand } from "../admin/cluster/restart-command.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { runCommand } from "../support/command.ts";
-import { commandTimeoutMs, type Host, hangTimeout } from "./host.ts";
+import { commandTimeoutMs, type Host, hangTimeout } from "../support/hosts/host.ts";
 import { Site } from "./site.ts";
 import { Writer } from "./writer.ts";
 

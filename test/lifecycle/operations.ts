@@ -5,8 +5,8 @@ import type { SeededRandom } from "../../src/platform/base/testing/seeded-random
 import { readRevocationList } from "../../src/platform/tls/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
+import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import type { Backups } from "./backups.ts";
-import { type Host, hangTimeout } from "./host.ts";
 import type { Operator } from "./operator.ts";
 import { addresses, type Site } from "./site.ts";
 import type { Writer } from "./writer.ts";

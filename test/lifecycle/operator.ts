@@ -1,7 +1,7 @@
 // Runs a command as an operator would: follows its instructions, and runs it again if it was interrupted.
 import assert from "node:assert/strict";
 import { watch } from "node:fs";
-import { commandTimeoutMs, type Host } from "./host.ts";
+import { commandTimeoutMs, type Host } from "../support/hosts/host.ts";
 
 interface Reaction {
   readonly says: RegExp;

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { parseConf } from "../../src/admin/settings/edit-conf.ts";
 import { eventually } from "../support/cluster/eventually.ts";
-import { type Host, hangTimeout } from "./host.ts";
+import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import { addresses, Site } from "./site.ts";
 
 /** No interface has this address (RFC 5737), so no listener can bind it. */

@@ -6,8 +6,8 @@ import type { CaState } from "../../src/admin/certs/ca-state.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
 import { getText } from "../support/get-text.ts";
+import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import { awaitCurrentCertificates } from "./certificates.ts";
-import { type Host, hangTimeout } from "./host.ts";
 import { addresses, appUser, dayMs, Site } from "./site.ts";
 
 const login = ["--user", `${appUser.user}:${appUser.password}`];

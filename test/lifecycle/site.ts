@@ -11,8 +11,8 @@ import { loopbackHost, otherLoopbackHosts, spareLoopbackHost } from "../support/
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
 import { fastDataParent } from "../support/etcd-process.ts";
+import { Host, hangTimeout, type Installation, type Ports } from "../support/hosts/host.ts";
 import { ownCommand } from "../support/own-command.ts";
-import { Host, hangTimeout, type Installation, type Ports } from "./host.ts";
 
 export const addresses: readonly string[] = [loopbackHost, ...otherLoopbackHosts, spareLoopbackHost];
 export const dayMs = 24 * 3_600_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withClientAddress } from "../../src/proxy/reverse/calls/headers.ts";
-import { hangTimeout } from "./host.ts";
+import { hangTimeout } from "../support/hosts/host.ts";
 import { Site } from "./site.ts";
 
 test("the entry of a slow request names the user, the proxy, its client and the keys, but no value", async (t) => {

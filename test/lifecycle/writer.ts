@@ -5,7 +5,7 @@ import { LightClient } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { PartialHistory, type RecordedClient } from "../support/history/partial-history.ts";
-import { type Host, hangTimeout } from "./host.ts";
+import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import { appUser } from "./site.ts";
 
 const { Put } = services["etcdserverpb.KV"];

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testSeed } from "../../src/platform/base/testing/test-run.ts";
-import { canLimitMemory } from "./cgroup.ts";
+import { explainNoMemoryCgroup } from "../support/memory-cgroup.ts";
 import { runOverload } from "./overload.ts";
 
 const rounds = 6;
-const skip = !canLimitMemory() && "needs a writable memory cgroup";
+const skip = explainNoMemoryCgroup() ?? false;
 
 const runs = [
   { limitMib: 256, rounds, seed: testSeed },

@@ -8,9 +8,9 @@ import { eventually } from "../support/cluster/eventually.ts";
 import type { MemberSpec } from "../support/cluster/member.ts";
 import { EtcdProcess, type ProcessExit } from "../support/etcd-process.ts";
 import { getText } from "../support/get-text.ts";
+import { MemoryCgroup } from "../support/memory-cgroup.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { upstreamEtcd, upstreamMinor } from "../support/upstream.ts";
-import { MemoryCgroup } from "./cgroup.ts";
 import type { Target } from "./heavy/plan.ts";
 
 /** The files of a tmpfs would count as memory of the process that writes them, and /tmp may be one. */
@@ -114,7 +114,7 @@ export class Site {
   }
 
   #limit(name: string): readonly string[] {
-    const cgroup = new MemoryCgroup(name, this.#options.limitMib * 2 ** 20);
+    const cgroup = new MemoryCgroup(this.#options.limitMib * 2 ** 20);
     this.cgroups.set(name, cgroup);
     return cgroup.launcher;
   }

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
-import type { Host } from "../lifecycle/host.ts";
+import type { Host } from "../support/hosts/host.ts";
 
 const { WatchCreateRequest, WatchRequest, WatchResponse } = etcdserverpb;
 const timeoutMs = 5_000;

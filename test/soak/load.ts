@@ -7,9 +7,9 @@ import type { Call, Traffic } from "../../bench/steady/traffic.ts";
 import { Client } from "../../src/client/library/index.ts";
 import { ClientError, LightClient } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { hangTimeout } from "../lifecycle/host.ts";
 import { appUser } from "../lifecycle/site.ts";
 import { eventually } from "../support/cluster/eventually.ts";
+import { hangTimeout } from "../support/hosts/host.ts";
 import { Ledger } from "./ledger.ts";
 
 const { Compact, Range } = services["etcdserverpb.KV"];

@@ -10,9 +10,9 @@ import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
+import type { ServiceHost } from "../../support/hosts/service-host.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { startRecording } from "./recording.ts";
-import type { Machine } from "./restored-member.ts";
 import { startMachines } from "./start-machines.ts";
 
 const hangTimeout = { withinMs: 60_000 };
@@ -30,7 +30,7 @@ async function etcdctl(...args: readonly string[]): Promise<string> {
 
 test("the other members are used while this machine's is down, and a recovery starts a new history", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
-  const [m1, m2] = machines as [Machine, Machine];
+  const [m1, m2] = machines as [ServiceHost, ServiceHost];
   const where = { directory: place.path, flags: ["--member-file", m1.settingsFile] };
   const first = startRecording(t, where);
   await first.begun();
@@ -64,7 +64,7 @@ test("the other members are used while this machine's is down, and a recovery st
 
 test("a cluster that was set back under the same ID is noticed, below or above the recorded revision", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
+  const [m1] = machines as [ServiceHost];
   const whileStopped = async (work: () => Promise<void>): Promise<void> => {
     await services.run("stop", "m1");
     await work();
@@ -97,7 +97,7 @@ test("a cluster that was set back under the same ID is noticed, below or above t
 
 test("an idle recorder is current, follows its member's settings, and is reported once it stops", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
+  const [m1] = machines as [ServiceHost];
   const flags = ["--member-file", m1.settingsFile, "--metrics-file", place.metricsFile];
   const recording = startRecording(t, { directory: place.path, flags });
   await isCurrent(place, 1);
@@ -123,7 +123,7 @@ test("an idle recorder is current, follows its member's settings, and is reporte
 
 test("another cluster at the address of a former member is not backed up", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2");
-  const [m1, m2] = machines as [Machine, Machine];
+  const [m1, m2] = machines as [ServiceHost, ServiceHost];
   await place.made(m1.client);
   for (const name of ["m1", "m2"]) await services.run("stop", name);
   for (const path of [m2.dataDir, `${m2.dataDir}.peers`]) await rm(path, { recursive: true, force: true });

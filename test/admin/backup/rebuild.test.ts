@@ -9,11 +9,12 @@ import { reservePort } from "../../../src/platform/base/testing/reserve-port.ts"
 import { loopbackHost, otherLoopbackHosts, spareLoopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { copyFiles } from "../../support/copy-files.ts";
+import { Host } from "../../support/hosts/host.ts";
+import { ServiceManager } from "../../support/hosts/service-manager.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { Operator } from "../cluster/cluster-command.ts";
 import { startRecording } from "./recording.ts";
 import { accessKey, S3Server, secretKey } from "./s3-server.ts";
-import { ServiceManager } from "./service-manager.ts";
 
 const names = ["m1", "m2", "m3"];
 const hangTimeout = { withinMs: 100_000 };
@@ -35,9 +36,12 @@ async function createSite(t: TestContext, hosts: readonly string[]) {
   const init = async (): Promise<void> => {
     const own = ["--name", "m1", "--file", at("m1", "etcd.conf"), "--data-dir", at("m1", "data"), "--skip-check"];
     const printed = await run("init", "--tls", "--cluster", members, "--token=t", ...ports, ...own);
-    const machines = names.map((name) => ({ name, directory: at(name, "") }));
+    const machines = names.map(
+      (name, n) =>
+        new Host({ name, address: hosts[n]!, ports: { client: clientPort, peer: peerPort }, directory: at(name, "") }),
+    );
     await copyFiles(printed, { from: machines[0]!, to: machines });
-    for (const name of names) services.add(name, at(name, "etcd.conf"));
+    for (const machine of machines) services.add(machine);
   };
   const endpoints = hosts.map((host) => `https://${host}:${clientPort}`);
   return { at, endpoints, init, members, operator, ports, run, services };

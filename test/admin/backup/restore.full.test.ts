@@ -8,16 +8,16 @@ import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
+import { ServiceHost } from "../../support/hosts/service-host.ts";
+import { ServiceManager } from "../../support/hosts/service-manager.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { Operator } from "../cluster/cluster-command.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
-import { Machine } from "./restored-member.ts";
-import { ServiceManager } from "./service-manager.ts";
 import { startMachines } from "./start-machines.ts";
 
 test("a second restore to the same point drops what was written since the first", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
+  const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
   const backup = await place.made(m1.client);
@@ -53,7 +53,7 @@ test("a second restore to the same point drops what was written since the first"
 
 test("a cluster is restored to the same point again, but not by the retry of one member", async (t) => {
   const { machines, place } = await startMachines(t, "m1", "m2");
-  const [m1, m2] = machines as [Machine, Machine];
+  const [m1, m2] = machines as [ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
   const backup = await place.made(m1.client);
@@ -78,7 +78,7 @@ test("a cluster is restored to the same point again, but not by the retry of one
 
 test("a machine with other backups reports the revision that the first one was restored to", async (t) => {
   const { machines, place } = await startMachines(t, "m1", "m2");
-  const [m1, m2] = machines as [Machine, Machine];
+  const [m1, m2] = machines as [ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
   await place.made(m1.client);
@@ -105,7 +105,7 @@ test("a machine with other backups reports the revision that the first one was r
 
 test("members that are restored to different data at the same moment are reported", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2");
-  const [m1, m2] = machines as [Machine, Machine];
+  const [m1, m2] = machines as [ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const first = await place.made(m1.client);
   await m1.put("a", "2");
@@ -131,7 +131,7 @@ test("members that are restored to different data at the same moment are reporte
 
 test("a machine without backups restores from the copies", async (t) => {
   const { machines, place } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
+  const [m1] = machines as [ServiceHost];
   const directory = await temporaryDirectory(t);
   const keep = join(directory, "keep");
   const script = `#!/bin/sh\ncd ${directory}\ncase $1 in put) cp "$2" "$3.copy" ;; list) ls | sed -n 's/.copy$//p' ;; get) cp "$2.copy" "$3" ;; esac\n`;
@@ -151,7 +151,7 @@ test("a machine without backups restores from the copies", async (t) => {
 
 test("a restore that is killed after any change can be run again", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
+  const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
   await place.made(m1.client);
@@ -167,8 +167,8 @@ test("a restore that is killed after any change can be run again", async (t) => 
   await services.run("stop", "m1");
   await rename(join(m1.dataDir, "member"), join(m1.dataDir, "member.before-kill"));
   await services.run("start", "m1");
-  await services.ended("m1");
-  assert.match(services.logOf("m1"), /has no member, but member.before-kill: a restore was interr/);
+  await m1.waitForExit();
+  assert.match(m1.log.tail, /has no member, but member.before-kill: a restore was interr/);
   const { exit, stderr } = await m1.restore(...restore);
   assert.equal(exit, 0, stderr);
   assert.deepEqual((await m1.content()).keys, keys);
@@ -176,7 +176,7 @@ test("a restore that is killed after any change can be run again", async (t) => 
 
 test("a member that does not start with the restored data gets its previous data back", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
+  const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
   await place.made(m1.client);
   await m1.put("a", "2");
@@ -204,7 +204,7 @@ test("with TLS and users, which are those of the backup", async (t) => {
   };
   const services = await ServiceManager.start(t, folder);
   const tls = { caFile, cert, key };
-  const [m1] = (await Machine.start(["m1"], { t, directory: folder, services, settings, tls })) as [Machine];
+  const [m1] = (await ServiceHost.start(["m1"], { directory: folder, services, settings, tls })) as [ServiceHost];
   const run = async (...args: readonly string[]) => {
     const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: `https://${m1.client}` } });
     const files = ["--cacert", caFile, "--cert", cert, "--key", key];
@@ -231,7 +231,7 @@ test("with TLS and users, which are those of the backup", async (t) => {
 
 test("without peer certificates, a member with users sends no data, and the backups are used", async (t) => {
   const { machines, place } = await startMachines(t, "m1", "m2");
-  const [m1, m2] = machines as [Machine, Machine];
+  const [m1, m2] = machines as [ServiceHost, ServiceHost];
   for (const command of ["user add root:secret", "user grant-role root root", "auth enable"]) {
     const args = [...command.split(" "), "--endpoints", m1.client, "--command-timeout=60s"];
     assert.equal(await runEtcdctl(args, fakeIo()), 0);
@@ -247,7 +247,7 @@ test("without peer certificates, a member with users sends no data, and the back
 
 test("--like is resumed after any change, and rejects a member that has run in that cluster", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
-  const [m1, m2, m3] = machines as [Machine, Machine, Machine];
+  const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const backup = await place.made(m1.client);
   for (const { exit, stderr } of await Promise.all([m1, m2].map((one) => one.restore(backup)))) {

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
 import { eventually } from "../../support/cluster/eventually.ts";
+import type { ServiceHost } from "../../support/hosts/service-host.ts";
 import { startRecording } from "./recording.ts";
-import type { Machine } from "./restored-member.ts";
 import { startMachines } from "./start-machines.ts";
 
 test("a member is restored to its state just before a delete", async (t) => {
   const { machines, place } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
+  const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
   await place.made(m1.client);
   const recording = startRecording(t, { directory: place.path, endpoint: m1.client });
@@ -50,7 +50,7 @@ test("a member is restored to its state just before a delete", async (t) => {
 
 test("three members that run the same command are one cluster", async (t) => {
   const { machines, place } = await startMachines(t, "m1", "m2", "m3");
-  const [m1, m2, m3] = machines as [Machine, Machine, Machine];
+  const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m2.content();
   await place.made(m1.client);
@@ -64,7 +64,7 @@ test("three members that run the same command are one cluster", async (t) => {
 
 test("outdated settings do not decide the members, and the other machines need no backups", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
-  const [m1, m2, m3] = machines as [Machine, Machine, Machine];
+  const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
   await place.made(m1.client);

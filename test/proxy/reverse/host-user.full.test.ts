@@ -4,11 +4,11 @@ import { rmSync } from "node:fs";
 import { test } from "node:test";
 import { buildRelease, firstFormat3Commit } from "../../../scripts/upstream/build-release.ts";
 import { missingBrowser, startBrowser } from "../../console/page/browser.ts";
-import { type Host, hangTimeout } from "../../lifecycle/host.ts";
 import { Site } from "../../lifecycle/site.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { copyFiles } from "../../support/copy-files.ts";
 import { EtcdProcess } from "../../support/etcd-process.ts";
+import { type Host, hangTimeout } from "../../support/hosts/host.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 

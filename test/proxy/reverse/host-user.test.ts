@@ -8,11 +8,11 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { WebSocket } from "ws";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { type Host, hangTimeout } from "../../lifecycle/host.ts";
 import { Site } from "../../lifecycle/site.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
+import { type Host, hangTimeout } from "../../support/hosts/host.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 
 const { Put } = services["etcdserverpb.KV"];

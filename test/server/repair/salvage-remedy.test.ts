@@ -3,18 +3,18 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Machine } from "../../admin/backup/restored-member.ts";
-import { ServiceManager } from "../../admin/backup/service-manager.ts";
 import { etcdutlOutput } from "../../bin/etcdutl/etcdutl.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { listFiles, overwrite } from "../../support/data-faults.ts";
 import { getText } from "../../support/get-text.ts";
+import { ServiceHost } from "../../support/hosts/service-host.ts";
+import { ServiceManager } from "../../support/hosts/service-manager.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 test("a survivor whose WAL and backend have lost the same value is salvaged and restored", async (t) => {
   const directory = await temporaryDirectory(t);
   const services = await ServiceManager.start(t, directory);
-  const m1 = (await Machine.start(["m1", "m2", "m3"], { t, directory, services }))[0]!;
+  const m1 = (await ServiceHost.start(["m1", "m2", "m3"], { directory, services }))[0]!;
   await m1.put("victim", "older");
   await m1.put("victim", "CANARY".repeat(4_000));
   for (const key of ["a", "b", "c"]) await m1.put(key, "kept");

@@ -6,14 +6,13 @@ import { cp, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { connect } from "node:tls";
-import { Host } from "../../lifecycle/host.ts";
 import { freeAddress, loopbackHost, otherLoopbackHosts } from "../../support/addresses.ts";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { copyFiles } from "../../support/copy-files.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 import { getText } from "../../support/get-text.ts";
-import { ownCommand } from "../../support/own-command.ts";
+import { Host } from "../../support/hosts/host.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 /** The CA is on the first one. */
@@ -41,9 +40,8 @@ export async function initialize(t: TestContext, flags: readonly string[] = ["--
   const directory = await temporaryDirectory(t);
   const freePort = async () => Number((await freeAddress()).split(":")[1]);
   const ports = { client: await freePort(), peer: await freePort() };
-  const installation = { command: ownCommand, env: {} };
   const create = (name: string, address: string) =>
-    new Host({ name, address, ports, installation, directory: join(directory, name) });
+    new Host({ name, address, ports, directory: join(directory, name) });
   const m1 = create("m1", loopbackHost);
   const hosts: Hosts = [m1, create("m2", otherLoopbackHosts[0]!), create("m3", otherLoopbackHosts[1]!)];
   const cluster = hosts.map(({ name, address }) => `${name}=${address}`).join(",");

@@ -1,17 +1,16 @@
 // Services of a test, with a `systemctl` for the programs under test: it passes its arguments to this process, which
-// starts etcd from the settings file of the service.
+// starts and stops the host that has the name of the service.
 // @weight core
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { delimiter, join } from "node:path";
 import type { TestContext } from "node:test";
-import { EtcdProcess } from "../../support/etcd-process.ts";
-import { ownCommand } from "../../support/own-command.ts";
+import type { Host } from "./host.ts";
 
 interface Unit {
-  readonly settingsFile: string;
-  process: EtcdProcess | undefined;
-  isFailed: boolean;
+  readonly host: Host;
+  /** A started unit whose server does not run has failed. */
+  isStarted: boolean;
 }
 
 /** Called with the arguments before they take effect. "fail": the service fails instead. */
@@ -32,7 +31,7 @@ export class ServiceManager {
       });
       socket.on("error", () => undefined);
       socket.on("end", () => {
-        void this.#answer(JSON.parse(text) as string[]).then((response) => {
+        void this.#respond(JSON.parse(text) as string[]).then((response) => {
           socket.end(JSON.stringify(response));
         });
       });
@@ -68,23 +67,15 @@ socket.end(JSON.stringify(process.argv.slice(2)));
     return { PATH: `${join(this.#directory, "bin")}${delimiter}${process.env.PATH}` };
   }
 
-  add(name: string, settingsFile: string): void {
-    this.#units.set(name, { settingsFile, process: undefined, isFailed: false });
+  add(host: Host): void {
+    this.#units.set(host.name, { host, isStarted: false });
   }
 
   async run(verb: string, name: string): Promise<void> {
-    await this.#answer([verb, name]);
+    await this.#respond([verb, name]);
   }
 
-  async ended(name: string): Promise<void> {
-    await this.#units.get(name)?.process?.exited;
-  }
-
-  logOf(name: string): string {
-    return this.#units.get(name)?.process?.log.tail ?? "";
-  }
-
-  async #answer(args: readonly string[]): Promise<{ code: number; stdout: string }> {
+  async #respond(args: readonly string[]): Promise<{ code: number; stdout: string }> {
     const [verb, name] = [args[0]!, args.at(-1)!];
     const unit = this.#units.get(name);
     if (unit === undefined) return { code: 0, stdout: "not-found\n" };
@@ -93,16 +84,14 @@ socket.end(JSON.stringify(process.argv.slice(2)));
       case "show":
         return { code: 0, stdout: "loaded\n" };
       case "is-failed":
-        return { code: unit.isFailed || unit.process?.isRunning === false ? 0 : 1, stdout: "" };
+        return { code: unit.isStarted && !unit.host.isRunning ? 0 : 1, stdout: "" };
       case "stop":
-        await unit.process?.stop();
-        unit.process = undefined;
-        unit.isFailed = false;
+        await unit.host.stop();
+        unit.isStarted = false;
         return { code: 0, stdout: "" };
       case "start":
-        unit.isFailed = outcome === "fail";
-        if (unit.isFailed || unit.process?.isRunning === true) return { code: 0, stdout: "" };
-        unit.process = new EtcdProcess([...ownCommand("etcd"), "--config-file", unit.settingsFile]);
+        unit.isStarted = true;
+        if (outcome !== "fail") unit.host.start();
         return { code: 0, stdout: "" };
       default:
         return { code: 0, stdout: "" };
@@ -111,6 +100,6 @@ socket.end(JSON.stringify(process.argv.slice(2)));
 
   async #close(): Promise<void> {
     this.#server.close();
-    await Promise.all([...this.#units.values()].map((unit) => unit.process?.stop()));
+    await Promise.all([...this.#units.values()].map(({ host }) => host.stop()));
   }
 }

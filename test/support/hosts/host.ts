@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { type CommandResult, Conversation } from "../support/command.ts";
-import { EtcdProcess } from "../support/etcd-process.ts";
-import { ServerLog } from "../support/server-log.ts";
+import { type CommandResult, Conversation } from "../command.ts";
+import { EtcdProcess } from "../etcd-process.ts";
+import { ownCommand } from "../own-command.ts";
+import { ServerLog } from "../server-log.ts";
 
 /** Only detects a hang. */
 export const hangTimeout = { withinMs: 90_000, everyMs: 200 };
@@ -28,7 +29,8 @@ interface HostSpec {
   readonly address: string;
   readonly ports: Ports;
   readonly directory: string;
-  readonly installation: Installation;
+  /** @default the programs under test, without further variables */
+  readonly installation?: Installation;
 }
 
 export class Host {
@@ -41,7 +43,7 @@ export class Host {
   readonly #commands = new Set<Conversation>();
   #server: EtcdProcess | undefined;
 
-  constructor({ name, address, ports, directory, installation }: HostSpec) {
+  constructor({ name, address, ports, directory, installation = { command: ownCommand, env: {} } }: HostSpec) {
     [this.name, this.address, this.ports, this.directory] = [name, address, ports, directory];
     this.#installation = installation;
     mkdirSync(directory, { recursive: true });
@@ -130,6 +132,10 @@ export class Host {
 
   async stop(): Promise<void> {
     await this.#server?.stop();
+  }
+
+  async waitForExit(): Promise<void> {
+    await this.#server?.exited;
   }
 
   async restart(): Promise<void> {

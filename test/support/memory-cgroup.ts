@@ -16,23 +16,26 @@ function findParent(): string | undefined {
   return undefined;
 }
 
-export function canLimitMemory(): boolean {
+/** Why this process cannot create a memory cgroup; undefined if it can. */
+export function explainNoMemoryCgroup(): string | undefined {
   try {
-    new MemoryCgroup("probe", 2 ** 30).remove();
-    return true;
-  } catch {
-    return false;
+    new MemoryCgroup(2 ** 30).remove();
+    return undefined;
+  } catch (error) {
+    return `needs a writable memory cgroup: ${(error as Error).message}`;
   }
 }
+
+let groupsCreated = 0;
 
 export class MemoryCgroup {
   readonly #path: string;
 
   /** @throws {Error} If there is no writable memory cgroup. */
-  constructor(name: string, limitBytes: number) {
+  constructor(limitBytes: number) {
     const parent = findParent();
     if (parent === undefined) throw new Error("Cannot create a cgroup: there is no memory controller");
-    this.#path = join(parent, `etcd-overload-${process.pid}-${name}`);
+    this.#path = join(parent, `etcd-test-${process.pid}-${groupsCreated++}`);
     mkdirSync(this.#path);
     const files = {
       "memory.limit_in_bytes": limitBytes,

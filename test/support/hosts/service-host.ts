@@ -1,40 +1,39 @@
 // Members as services, and `etcdctl restore` for them.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { TestContext } from "node:test";
+import { reservePort } from "../../../src/platform/base/testing/reserve-port.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { freeAddress } from "../../support/addresses.ts";
-import { type CommandResult, Conversation } from "../../support/command.ts";
-import { type ClientTls, EtcdClient } from "../../support/etcd-client.ts";
-import { getText } from "../../support/get-text.ts";
-import { ownCommand } from "../../support/own-command.ts";
+import { loopbackHost } from "../addresses.ts";
+import { eventually } from "../cluster/eventually.ts";
+import type { CommandResult, Conversation } from "../command.ts";
+import { type ClientTls, EtcdClient } from "../etcd-client.ts";
+import { getText } from "../get-text.ts";
+import { ownCommand } from "../own-command.ts";
+import { Host, hangTimeout, type Ports } from "./host.ts";
 import type { ServiceManager } from "./service-manager.ts";
 
 const kv = services["etcdserverpb.KV"];
 
-/** One machine: settings file, data directory and service. */
-export class Machine {
-  readonly name: string;
-  readonly client: string;
-  readonly peer: string;
-  readonly dataDir: string;
-  readonly settingsFile: string;
-  readonly #services: ServiceManager;
+/** A host with a service and hand-written settings. */
+export class ServiceHost extends Host {
+  readonly client: string = `${this.address}:${this.ports.client}`;
+  readonly peer: string = `${this.address}:${this.ports.peer}`;
+  readonly dataDir: string = this.at("data");
+  readonly settingsFile: string = this.at("etcd.conf");
   readonly #tls: ClientTls | undefined;
 
-  private constructor(name: string, addresses: readonly [string, string], place: Place) {
-    [this.name, [this.client, this.peer]] = [name, addresses];
-    this.dataDir = join(place.directory, name);
-    this.settingsFile = join(place.directory, `${name}.conf`);
-    this.#services = place.services;
-    this.#tls = place.tls;
+  private constructor(name: string, ports: Ports, { directory, services, tls }: Place) {
+    const installation = { command: ownCommand, env: services.env };
+    super({ name, address: loopbackHost, ports, directory: join(directory, name), installation });
+    this.#tls = tls;
+    services.add(this);
   }
 
   /** The machines of one cluster, whose services run. */
-  static async start(names: readonly string[], place: Place): Promise<Machine[]> {
-    const machines: Machine[] = [];
+  static async start(names: readonly string[], place: Place): Promise<ServiceHost[]> {
+    const machines: ServiceHost[] = [];
     for (const name of names) {
-      machines.push(new Machine(name, [await freeAddress(), await freeAddress()], place));
+      machines.push(new ServiceHost(name, { client: await reservePort(), peer: await reservePort() }, place));
     }
     const all = machines.map(({ name, peer }) => `${name}=http://${peer}`).join(",");
     const scheme = place.tls === undefined ? "http" : "https";
@@ -51,7 +50,6 @@ export class Machine {
       };
       const lines = Object.entries(settings).map(([variable, value]) => `${variable}=${value}\n`);
       await writeFile(settingsFile, lines.join(""));
-      place.services.add(name, settingsFile);
     }
     await Promise.all(machines.map(({ name }) => place.services.run("start", name)));
     await Promise.all(machines.map((machine) => machine.healthy()));
@@ -59,26 +57,19 @@ export class Machine {
   }
 
   async healthy(): Promise<void> {
-    for (;;) {
-      const tls = this.#tls;
-      const url = `${tls === undefined ? "http" : "https"}://${this.client}/health`;
-      const health = await getText(url, tls === undefined ? {} : { tls });
-      if (health?.status === 200) return;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    const tls = this.#tls;
+    const url = `${tls === undefined ? "http" : "https"}://${this.client}/health`;
+    const isHealthy = async () => (await getText(url, tls === undefined ? {} : { tls }))?.status === 200;
+    await eventually(`${this.name} is healthy`, isHealthy, hangTimeout);
   }
 
   /** `etcdctl restore` for this machine, as it runs. */
   restoring(...args: readonly string[]): Conversation {
-    const [program, ...before] = ownCommand("etcdctl");
-    const own = ["--file", this.settingsFile, "--service", this.name, "--yes"];
-    return new Conversation(program, [...before, "restore", ...own, ...args], { env: this.#services.env });
+    return this.begin(["restore", "--file", this.settingsFile, "--service", this.name, "--yes", ...args]);
   }
 
   restore(...args: readonly string[]): Promise<CommandResult> {
-    const running = this.restoring(...args);
-    running.endInput();
-    return running.end(60_000);
+    return this.restoring(...args).end(60_000);
   }
 
   /** All keys with their values and versions, and the revision. */
@@ -109,7 +100,6 @@ export class Machine {
 }
 
 interface Place {
-  readonly t: TestContext;
   readonly directory: string;
   readonly services: ServiceManager;
   readonly settings?: Readonly<Record<string, string>>;
