@@ -4,19 +4,16 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
-import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { agreedLeader } from "../../support/cluster/observe.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { lease, Writers } from "./acknowledged-writes.ts";
+import { startWriters } from "./acknowledged-writes.ts";
 import { etcdutlOutput } from "./etcdutl.ts";
 
-const { HashKVRequest, LeaseGrantRequest, RangeRequest } = etcdserverpb;
-const { LeaseGrant } = services["etcdserverpb.Lease"];
+const { HashKVRequest, RangeRequest } = etcdserverpb;
 const { HashKV } = services["etcdserverpb.Maintenance"];
 const { Range } = services["etcdserverpb.KV"];
 
@@ -34,15 +31,11 @@ async function takePlaceOf(t: TestContext, upstream: ClusterMember): Promise<Clu
 
 test("a cluster whose members were all killed at once is imported with everything acknowledged", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  t.diagnostic(`TEST_SEED=${seed}`);
   const members = Array.from({ length: 3 }, () => ({ kind: "upstream" as const }));
   await Cluster.with({ members, args: ["--snapshot-count", "700"] }, async (cluster) => {
-    const grant = LeaseGrantRequest.create({ id: lease, ttl: 6_000n });
-    await cluster.members[0]!.client.ask(LeaseGrant, grant);
-    const writers = new Writers(cluster.endpoints, new SeededRandom(seed));
-    const { ended } = await writers.begin();
+    const writers = await startWriters(t, cluster.endpoints);
     await Promise.all(cluster.members.map((member) => member.kill()));
-    await ended;
+    await writers.ended;
     const appliance = await Promise.all(cluster.members.map((member) => takePlaceOf(t, member)));
     await Promise.all(appliance.map((member) => member.ready()));
     await eventually("the members name one leader", () => agreedLeader(appliance));
@@ -57,7 +50,6 @@ test("a cluster whose members were all killed at once is imported with everythin
       hashes.push((await client.ask(HashKV, HashKVRequest.create({ revision }))).hash);
     }
     assert.equal(new Set(hashes).size, 1, `${hashes}`);
-    writers.close();
     await Promise.all(appliance.map((member) => member.stop()));
   });
 });

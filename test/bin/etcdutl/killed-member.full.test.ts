@@ -5,15 +5,13 @@ import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { waitForPreviousChange } from "../../support/cluster/previous-change.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { lease, Writers, writesBeforeKill } from "./acknowledged-writes.ts";
+import { startWriters, writesBeforeKill } from "./acknowledged-writes.ts";
 import { etcdutlOutput, startOn } from "./etcdutl.ts";
 
 const {
@@ -34,6 +32,8 @@ const { LeaseGrant } = services["etcdserverpb.Lease"];
 const { MemberAdd, MemberRemove } = services["etcdserverpb.Cluster"];
 const { Alarm } = services["etcdserverpb.Maintenance"];
 
+const lease = 77n;
+
 /** Everything that an etcd stores, as it returns it. */
 async function factsOf(t: TestContext, kind: "upstream" | "appliance", dir: string) {
   const { server, client } = await startOn(t, kind, dir);
@@ -45,7 +45,7 @@ async function factsOf(t: TestContext, kind: "upstream" | "appliance", dir: stri
   return { server, facts };
 }
 
-async function ask(endpoint: string, talk: (client: EtcdClient) => Promise<unknown>) {
+async function withClient(endpoint: string, talk: (client: EtcdClient) => Promise<unknown>) {
   const client = new EtcdClient(endpoint);
   await talk(client);
   client.close();
@@ -61,26 +61,23 @@ const ways = [
 for (const { what, flags } of ways) {
   test(`an upstream member that syncs its store ${what} is killed, and everything acknowledged is imported`, async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
-    t.diagnostic(`TEST_SEED=${seed}`);
     const dir = await temporaryDirectory(t);
     const [theirs, reference, imported] = ["theirs", "reference", "imported"].map((name) => join(dir, name));
     const server = await TestServer.start("upstream", ["--data-dir", theirs!, ...flags]);
     t.after(() => server.stop());
-    await ask(server.endpoint, async (client) => {
+    await withClient(server.endpoint, async (client) => {
       await client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n }));
       const peerUrls = ["http://127.0.0.1:1"];
       await client.ask(MemberAdd, MemberAddRequest.create({ peerUrls, isLearner: true }));
     });
-    const writers = new Writers([server.endpoint], new SeededRandom(seed));
-    t.after(() => writers.close());
-    const { ended } = await writers.begin();
-    await ask(server.endpoint, async (client) => {
+    const writers = await startWriters(t, [server.endpoint]);
+    await withClient(server.endpoint, async (client) => {
       const alarm = { action: AlarmAction.ACTIVATE, memberId: 1n, alarm: AlarmType.NOSPACE };
       await client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease + 1n, ttl: 6_000n }));
       await client.ask(Alarm, AlarmRequest.create(alarm));
     });
     await server.kill();
-    await ended;
+    await writers.ended;
     await cp(theirs!, reference!, { recursive: true });
     const said = await etcdutlOutput("import", theirs!, "--data-dir", imported!);
     const [storeIndex, logIndex] = [...said.matchAll(/up to index (\d+)/g)].map((m) => Number(m[1]));
@@ -108,7 +105,7 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
   const [theirs, imported] = ["theirs", "imported"].map((name) => join(dir, name));
   const first = await startOn(t, "upstream", theirs!, flags);
   let kept = 0n;
-  await ask(first.server.endpoint, async (client) => {
+  await withClient(first.server.endpoint, async (client) => {
     const add = (peerUrl: string) =>
       client.ask(MemberAdd, MemberAddRequest.create({ peerUrls: [peerUrl], isLearner: true }));
     for (let n = 0; n < 12; n++) await client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
@@ -131,24 +128,24 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
 
 test("after a member of the appliance is killed and exported, upstream etcd has everything acknowledged", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  t.diagnostic(`TEST_SEED=${seed}`);
   const dir = await temporaryDirectory(t);
   const [own, exported] = ["own", "exported"].map((name) => join(dir, name));
   const server = await TestServer.start("appliance", ["--data-dir", own!]);
   t.after(() => server.stop());
-  await ask(server.endpoint, (client) => client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n })));
-  const writers = new Writers([server.endpoint], new SeededRandom(seed));
-  t.after(() => writers.close());
-  const { ended } = await writers.begin();
+  await withClient(server.endpoint, (client) =>
+    client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n })),
+  );
+  const writers = await startWriters(t, [server.endpoint]);
   await server.kill();
-  await ended;
+  await writers.ended;
   const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
   const said = await etcdutlOutput("export", own!, "--data-dir", exported!, ...target);
   t.diagnostic(said);
   const upstream = await factsOf(t, "upstream", exported!);
   const appliance = await factsOf(t, "appliance", own!);
   assert.deepEqual(upstream.facts.hash, appliance.facts.hash);
-  assert.deepEqual(upstream.facts.leases, [`${lease}`]);
+  assert.deepEqual(upstream.facts.leases.toSorted(), appliance.facts.leases.toSorted());
+  assert.ok(upstream.facts.leases.includes(`${lease}`));
   await writers.check(upstream.server.endpoint);
 });
 
@@ -159,7 +156,7 @@ test("a change of users that is only in the log is applied by either program", a
   const server = await TestServer.start("upstream", ["--data-dir", theirs, ...seldom]);
   t.after(() => server.stop());
   const { AuthEnable, Authenticate, UserAdd, UserGrantRole } = services["etcdserverpb.Auth"];
-  await ask(server.endpoint, async (client) => {
+  await withClient(server.endpoint, async (client) => {
     await client.ask(UserAdd, AuthUserAddRequest.create({ name: "root", password: "secret" }));
     await client.ask(UserGrantRole, AuthUserGrantRoleRequest.create({ user: "root", role: "root" }));
     await client.ask(AuthEnable, AuthEnableRequest.create());
@@ -168,5 +165,5 @@ test("a change of users that is only in the log is applied by either program", a
   await etcdutlOutput("import", theirs, "--data-dir", appliance);
   const { endpoint } = (await startOn(t, "appliance", appliance)).server;
   const request = AuthenticateRequest.create({ name: "root", password: "secret" });
-  await ask(endpoint, (client) => client.ask(Authenticate, request));
+  await withClient(endpoint, (client) => client.ask(Authenticate, request));
 });

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import type { Random } from "../../../src/platform/base/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { History } from "../../support/crash-writer/history.ts";
+import { keyPrefix, Writer } from "../../support/crash-writer/writer.ts";
 import { type CallError, EtcdClient } from "../../support/etcd-client.ts";
-import { History } from "./history.ts";
 import { MemberProcess } from "./member-process.ts";
 import { WatchFollower } from "./watch-follower.ts";
-import { keyPrefix, Writer } from "./writer.ts";
 
 const { CompactionRequest, HashKVRequest, RangeRequest } = etcdserverpb;
 const { Compact, Range } = services["etcdserverpb.KV"];

@@ -1,9 +1,9 @@
 // A watcher of all writers' keys that every crash disconnects, and that resumes after the last revision it saw.
 import assert from "node:assert/strict";
 import type { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
+import type { Change } from "../../support/crash-writer/operations.ts";
+import { keyPrefix } from "../../support/crash-writer/writer.ts";
 import type { CallError, EtcdClient } from "../../support/etcd-client.ts";
-import type { Change } from "./operations.ts";
-import { keyPrefix } from "./writer.ts";
 
 const prefixEnd = `${keyPrefix.slice(0, -1)}0`;
 const catchUpMs = 20_000;

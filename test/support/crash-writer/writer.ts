@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { Random } from "../../../src/platform/base/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import type { CallError, EtcdClient } from "../../support/etcd-client.ts";
+import type { CallError, EtcdClient } from "../etcd-client.ts";
 import type { History } from "./history.ts";
 import { changesOf, type Operation, type Pair, type State, send, stateAfter } from "./operations.ts";
 

@@ -1,6 +1,6 @@
 // The requests of a writer, and their effects on the keys, which nobody else writes.
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import type { CallOutcome, EtcdClient } from "../../support/etcd-client.ts";
+import type { CallOutcome, EtcdClient } from "../etcd-client.ts";
 
 const {
   Compare,
