@@ -75,8 +75,8 @@ function run(command: string, args: readonly string[], cwd = "/") {
 
 test("a built program runs from any directory, with the store, metrics and systemd notify", () => {
   const store = join(directory, "store 1");
-  const told = JSON.parse(run(join(outDir, "bin", "etcd"), [store, "a b", "$x"])) as object;
-  assert.deepEqual(told, {
+  const reported = JSON.parse(run(join(outDir, "bin", "etcd"), [store, "a b", "$x"])) as object;
+  assert.deepEqual(reported, {
     value: "value",
     scraped: true,
     warnings: 0,

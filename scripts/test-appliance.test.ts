@@ -31,12 +31,12 @@ test("shellcheck finds no errors in the tests that run on a Debian root", (t) =>
 });
 
 test("the test of the packages names a wrong argument and the allowed ones", () => {
-  const said = (...args: string[]) => {
+  const output = (...args: string[]) => {
     const { stderr, status } = spawnSync(join(root, "scripts/test-appliance"), args, { encoding: "utf8" });
     assert.equal(status, 2);
     return stderr;
   };
-  assert.match(said("--only", "nothing"), /^no section 'nothing': there are .*sections\/install /);
-  assert.match(said("--part", "3/2"), /^no part '3\/2': expected <number>\/<parts>, such as 1\/2$/m);
-  assert.match(said("--quick"), /^unknown argument --quick: allowed are --only <section>, /);
+  assert.match(output("--only", "nothing"), /^no section 'nothing': there are .*sections\/install /);
+  assert.match(output("--part", "3/2"), /^no part '3\/2': expected <number>\/<parts>, such as 1\/2$/m);
+  assert.match(output("--quick"), /^unknown argument --quick: allowed are --only <section>, /);
 });

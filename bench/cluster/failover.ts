@@ -37,7 +37,7 @@ export async function failover(cluster: Cluster): Promise<Measured> {
 /** Sends new puts to all members without waiting for earlier ones, which a member may hold until they time out. */
 function firstAcknowledged(clients: readonly H2Client[], message: Buffer): Promise<void> {
   return new Promise((resolve) => {
-    const ask = (): void => {
+    const send = (): void => {
       for (const client of clients) {
         client.request(message, ({ answered }) => {
           if (!answered) return;
@@ -46,7 +46,7 @@ function firstAcknowledged(clients: readonly H2Client[], message: Buffer): Promi
         });
       }
     };
-    const timer = setInterval(ask, retryMs);
-    ask();
+    const timer = setInterval(send, retryMs);
+    send();
   });
 }

@@ -15,7 +15,7 @@ import { root } from "./identity.ts";
 interface Machine {
   readonly dataDir: string;
   readonly walDir: string;
-  run(): { readonly status: number | null; readonly said: string };
+  run(): { readonly status: number | null; readonly output: string };
 }
 
 interface Upstream {
@@ -59,7 +59,7 @@ function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => 
     run() {
       const env = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
       const { status, stdout, stderr } = spawnSync(script, { encoding: "utf8", env });
-      return { status, said: stdout + stderr };
+      return { status, output: stdout + stderr };
     },
   };
 }
@@ -85,14 +85,14 @@ test("data and WAL directories are found through flags and variables, and both o
   ];
   for (const [n, conf] of settings.entries()) {
     const machine = machineOf(theirs, join(place, `${n}`), conf);
-    const { status, said } = machine.run();
-    assert.equal(status, 0, said);
-    assert.match(said, /the original is kept at \S+ and \S+\n/);
+    const { status, output } = machine.run();
+    assert.equal(status, 0, output);
+    assert.match(output, /the original is kept at \S+ and \S+\n/);
     const member = readdirSync(machine.dataDir).filter(isKept);
     const log = readdirSync(machine.walDir).filter(isKept);
     assert.deepEqual([member[0], member.length], [`member.${log[0]}`, 1]);
     assert.ok(readdirSync(join(machine.walDir, log[0]!)).some((name) => name.endsWith(".wal")));
-    assert.match(machine.run().said, /contains no upstream etcd data: nothing to do/);
+    assert.match(machine.run().output, /contains no upstream etcd data: nothing to do/);
     await assertImported(t, machine, theirs.hash);
     assert.ok(readdirSync(machine.walDir).includes("lost+found"));
   }
@@ -112,7 +112,7 @@ test("data are not changed if the settings are unclear", async (t) => {
   ];
   for (const [n, [conf, reason]] of cases.entries()) {
     const machine = machineOf(theirs, join(place, `${n}`), conf);
-    assert.match(machine.run().said, reason);
+    assert.match(machine.run().output, reason);
     assert.deepEqual(
       readdirSync(machine.dataDir).filter((name) => name !== ".lock"),
       ["member"],

@@ -51,8 +51,8 @@ export async function run(
   const outputBytesMax = 16 * 1024 * 1024;
   const running = execute(program, args, { ...options, maxBuffer: outputBytesMax });
   const { stdout } = await running.catch((error: Error & { stderr?: string; stdout?: string }) => {
-    const said = `${error.stderr ?? ""}${error.stdout ?? ""}`.trim() || error.message;
-    throw new Error(`Cannot run ${program} ${args.join(" ")}: ${said}`, { cause: error });
+    const output = `${error.stderr ?? ""}${error.stdout ?? ""}`.trim() || error.message;
+    throw new Error(`Cannot run ${program} ${args.join(" ")}: ${output}`, { cause: error });
   });
   return stdout;
 }

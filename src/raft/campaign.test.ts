@@ -14,9 +14,9 @@ function preCandidate() {
   member.settle();
   assert.equal(member.node.role, "preCandidate");
   const { term } = member.node;
-  const ask = (from: number, { context, index = 1 }: { context?: Buffer; index?: number } = {}) =>
+  const send = (from: number, { context, index = 1 }: { context?: Buffer; index?: number } = {}) =>
     member.receive(from, term + 1, { type: preVote, index, logTerm: index, context });
-  return { member, term, ask };
+  return { member, term, send };
 }
 
 test("of two simultaneous pre-candidates, the one with the lower id is elected in that term", () => {
@@ -45,37 +45,37 @@ test("when all survivors of five campaign at once, one of them is elected in tha
 });
 
 test("a pre-candidate keeps campaigning if the other has a higher id and will withdraw", () => {
-  const { member, ask } = preCandidate();
-  const [response] = ask(2, { context: lowerIdFirst });
+  const { member, send } = preCandidate();
+  const [response] = send(2, { context: lowerIdFirst });
   assert.equal(response?.reject, false);
   assert.equal(member.node.role, "preCandidate");
 });
 
 test("a pre-candidate withdraws for a member that does not know the rule, and leaves no trace", () => {
-  const { member, term, ask } = preCandidate();
-  const [response] = ask(2);
+  const { member, term, send } = preCandidate();
+  const [response] = send(2);
   assert.deepEqual([response?.type, response?.reject], [preVoteResp, false]);
   assert.deepEqual([member.node.role, member.node.leader], ["follower", 0n]);
   assert.equal(member.node.term, term);
 });
 
 test("a vote that arrives after the withdrawal does not count", () => {
-  const { member, term, ask } = preCandidate();
-  ask(2);
+  const { member, term, send } = preCandidate();
+  send(2);
   assert.deepEqual(member.receive(3, term + 1, { type: preVoteResp }), []);
   assert.deepEqual([member.node.role, member.node.term], ["follower", term]);
 });
 
 test("a pre-candidate does not withdraw for a member whose pre-vote it rejects", () => {
-  const { member, ask } = preCandidate();
-  const [response] = ask(2, { index: 0 });
+  const { member, send } = preCandidate();
+  const [response] = send(2, { index: 0 });
   assert.equal(response?.reject, true);
   assert.equal(member.node.role, "preCandidate");
 });
 
 test("after withdrawing, a member campaigns again at the next election timeout", () => {
-  const { member, ask } = preCandidate();
-  ask(2);
+  const { member, send } = preCandidate();
+  send(2);
   const sent = member.tick(20);
   assert.equal(member.node.role, "preCandidate");
   assert.ok(sent.every(({ context }) => context?.equals(lowerIdFirst)));

@@ -31,7 +31,7 @@ async function filledServer(t: TestContext, kind: ServerKind): Promise<TestServe
   const client = new EtcdClient(server.endpoint);
   for (let n = 0; n < values; n++) {
     const put = { key: Buffer.from(`k${n}`), value: Buffer.alloc(valueBytes, n) };
-    await client.ask(Put, etcdserverpb.PutRequest.create(put));
+    await client.request(Put, etcdserverpb.PutRequest.create(put));
   }
   client.close();
   return server;

@@ -40,7 +40,7 @@ test("requests, watches, feature gates and snapshots show in the metrics", async
   const event = new Promise<void>((resolve) => {
     watching.on("data", ({ events }: etcdserverpb.WatchResponse) => events.length > 0 && resolve());
   });
-  await direct.ask(Put, PutRequest.create({ key, value: Buffer.alloc(100_000) }));
+  await direct.request(Put, PutRequest.create({ key, value: Buffer.alloc(100_000) }));
   await event;
 
   await t.test("the traffic of an open stream is counted, at the member and at the gRPC proxy", async () => {
@@ -54,10 +54,10 @@ test("requests, watches, feature gates and snapshots show in the metrics", async
 
   await t.test("durations are recorded by type and success", async () => {
     const before = await scrape(server.endpoint);
-    await direct.ask(Range, RangeRequest.create({ key }));
-    await direct.ask(Range, RangeRequest.create({ key, serializable: true }));
+    await direct.request(Range, RangeRequest.create({ key }));
+    await direct.request(Range, RangeRequest.create({ key, serializable: true }));
     await direct.call(Range, RangeRequest.create({ key, revision: 99n }));
-    await direct.ask(Txn, TxnRequest.create());
+    await direct.request(Txn, TxnRequest.create());
     const after = await scrape(server.endpoint);
     const rise = (name: string, ...labels: string[]) => after(name, ...labels) - (before(name, ...labels) || 0);
     const requests = "etcd_server_request_duration_seconds_count";

@@ -172,8 +172,8 @@ test("an upstream member responds to this member's queries", async (t) => {
   const cluster = `3.${Math.min(upstreamMinor(), bareMinor)}.0`;
   // It is decided once all members are known.
   const version = await eventually("the cluster has its version", async () => {
-    const told = await queries.version(upstream);
-    return told.cluster === cluster && told;
+    const reported = await queries.version(upstream);
+    return reported.cluster === cluster && reported;
   });
   assert.deepEqual(version, { server: upstreamVersion(), cluster, isFlexible: false });
   assert.equal(await queries.renewLeases(upstream, [leaseId]), undefined);

@@ -29,7 +29,7 @@ async function startFilled(t: TestContext, kind: ServerKind): Promise<EtcdClient
   };
   for (let n = 0; n < keys; n += 100) {
     const success = Array.from({ length: 100 }, (_, more) => put(n + more));
-    await client.ask(Txn, TxnRequest.create({ success }));
+    await client.request(Txn, TxnRequest.create({ success }));
   }
   return client;
 }
@@ -70,7 +70,7 @@ async function streamed(client: EtcdClient, fields: Partial<etcdserverpb.RangeRe
     assert.deepEqual([header, more, count], [undefined, false, 0]);
   }
   const merged = RangeResponse.decode(Buffer.concat(parts.map((one) => RangeResponse.encode(one))));
-  const whole = await client.ask(Range, request);
+  const whole = await client.request(Range, request);
   assert.deepEqual(merged.header, whole.header);
   assert.deepEqual(summarize(merged), summarize(whole));
   return summarize(merged);
@@ -109,8 +109,8 @@ test("a compaction meanwhile removes nothing from the list", async (t) => {
   const client = await startFilled(t, "appliance");
   const streams = Array.from({ length: 8 }, () => client.collect(RangeStream, RangeRequest.create(list)));
   const key = Buffer.from("list/00000");
-  const { header } = await client.ask(Put, PutRequest.create({ key }));
-  await client.ask(Compact, CompactionRequest.create({ revision: BigInt(header!.revision) }));
+  const { header } = await client.request(Put, PutRequest.create({ key }));
+  await client.request(Compact, CompactionRequest.create({ revision: BigInt(header!.revision) }));
   for (const outcome of await Promise.all(streams)) {
     assert.ok(outcome.kind === "answered");
     const found = outcome.response.flatMap(({ rangeResponse }) => rangeResponse!.kvs);

@@ -70,6 +70,6 @@ test("/livez responds during a migration", async (t) => {
   member.start();
   await member.logShows(new RegExp(migrationMessage), 0);
   assert.deepEqual([(await member.get("/livez"))?.status, (await member.get("/health"))?.status], [200, 503]);
-  await member.ask("continue");
+  await member.request("continue");
   await member.ready();
 });

@@ -60,16 +60,16 @@ async function assertSameData({ members }: Cluster, users: readonly string[]): P
   const v2 = await v2StateOf(first.endpoint);
   for (const member of members) assert.deepEqual(await v2StateOf(member.endpoint), v2, member.name);
   const nobody = new UserClient(first.client);
-  await nobody.ask(AuthEnable, AuthEnableRequest.create());
+  await nobody.request(AuthEnable, AuthEnableRequest.create());
   for (const { client } of members) {
     for (const name of users) {
       const user = await logIn(client, name);
-      const { kvs } = await user.ask(Range, RangeRequest.create({ key: Buffer.from(name) }));
+      const { kvs } = await user.request(Range, RangeRequest.create({ key: Buffer.from(name) }));
       assert.equal(String(kvs[0]?.value), name);
       assert.match(await user.try(Range, RangeRequest.create({ key: Buffer.from("key 1") })), /permission denied/);
     }
   }
-  await (await logIn(first.client, "root")).ask(AuthDisable, AuthDisableRequest.create());
+  await (await logIn(first.client, "root")).request(AuthDisable, AuthDisableRequest.create());
 }
 
 /** Restarts the member with another program, and waits until it logs this and the cluster is healthy. */

@@ -266,7 +266,7 @@ class Scenario {
     const { client } = this.#healthy;
     const login = etcdserverpb.AuthenticateRequest.create({ name: credentials.user, password: credentials.password });
     await eventually("a token expires", async () => {
-      const { token } = await client.ask(Authenticate, login);
+      const { token } = await client.request(Authenticate, login);
       // Upstream removes expired tokens once a second.
       await sleep(1_000 * (tokenTtlSeconds + 1));
       const read = etcdserverpb.RangeRequest.create({ key: Buffer.from("age") });

@@ -26,32 +26,32 @@ export class Admin {
           const fields = { key: Buffer.from(`${prefix}${first + n}`), value: randomBytes(valueBytes) };
           return RequestOp.create({ requestPut: PutRequest.create(fields) });
         });
-        await this.#ask(Txn, { success });
+        await this.#send(Txn, { success });
       }
     }
-    await this.#ask(RoleAdd, { name: root.name });
-    await this.#ask(UserAdd, root);
-    await this.#ask(UserGrantRole, { user: root.name, role: root.name });
+    await this.#send(RoleAdd, { name: root.name });
+    await this.#send(UserAdd, root);
+    await this.#send(UserGrantRole, { user: root.name, role: root.name });
   }
 
   async setAuthentication(isEnabled: boolean): Promise<void> {
-    await this.#ask(isEnabled ? AuthEnable : AuthDisable, {});
-    this.metadata = isEnabled ? { token: (await this.#ask(Authenticate, root)).token } : {};
+    await this.#send(isEnabled ? AuthEnable : AuthDisable, {});
+    this.metadata = isEnabled ? { token: (await this.#send(Authenticate, root)).token } : {};
     // After a linearizable read, a member has applied the change.
-    for (const member of this.#cluster.members) await this.#ask(Range, { key: Buffer.from("none") }, member);
+    for (const member of this.#cluster.members) await this.#send(Range, { key: Buffer.from("none") }, member);
   }
 
   /** Every change of the leader starts a term. */
   async term(): Promise<number> {
-    return Number((await this.#ask(Range, { key: Buffer.from("none") })).header!.raftTerm);
+    return Number((await this.#send(Range, { key: Buffer.from("none") })).header!.raftTerm);
   }
 
   async revision(): Promise<number> {
-    return (await this.#ask(Range, { key: Buffer.from("none") })).header!.revision;
+    return (await this.#send(Range, { key: Buffer.from("none") })).header!.revision;
   }
 
   async removeScratch(): Promise<void> {
-    await this.#ask(DeleteRange, prefixRange(scratchPrefix));
+    await this.#send(DeleteRange, prefixRange(scratchPrefix));
   }
 
   /** It fails if a heavy client has compacted further. */
@@ -60,13 +60,13 @@ export class Admin {
     await this.#cluster.members[0]!.client.call(Compact, request, { metadata: this.metadata });
   }
 
-  #ask<Request, Response>(
+  #send<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     fields: Partial<Request>,
     { client } = this.#cluster.members[0]!,
   ): Promise<Response> {
     return eventually(method.name, () =>
-      client.ask(method, method.request.create(fields), { metadata: this.metadata }),
+      client.request(method, method.request.create(fields), { metadata: this.metadata }),
     );
   }
 }

@@ -94,7 +94,8 @@ export class LightClient {
       this.#fail(`did not get the event of revision ${revision}`);
     });
     for (const id of this.#leases) {
-      if ((await this.#ask(LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id }))).ttl < 0) this.#loseLease(id);
+      if ((await this.#sendRequest(LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id }))).ttl < 0)
+        this.#loseLease(id);
     }
     await this.#holdLeases();
   }
@@ -104,13 +105,13 @@ export class LightClient {
     this.#client.close();
   }
 
-  #ask<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
-    return eventually(method.name, () => this.#client.ask(method, request, { metadata: this.#metadata }));
+  #sendRequest<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
+    return eventually(method.name, () => this.#client.request(method, request, { metadata: this.#metadata }));
   }
 
   async #holdLeases(): Promise<void> {
     const request = LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
-    const grants = Array.from({ length: leaseCount - this.#leases.size }, () => this.#ask(LeaseGrant, request));
+    const grants = Array.from({ length: leaseCount - this.#leases.size }, () => this.#sendRequest(LeaseGrant, request));
     for (const { id } of await Promise.all(grants)) this.#leases.add(id);
   }
 

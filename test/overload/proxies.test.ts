@@ -17,7 +17,7 @@ const all = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
 const value = Buffer.alloc(1_000_000, "v");
 
 async function fill(client: EtcdClient, count: number): Promise<void> {
-  for (let n = 0; n < count; n++) await client.ask(Put, PutRequest.create({ key: Buffer.from(`k${n}`), value }));
+  for (let n = 0; n < count; n++) await client.request(Put, PutRequest.create({ key: Buffer.from(`k${n}`), value }));
 }
 
 /** The first response with events, or the error. */
@@ -38,10 +38,10 @@ for (const kind of ["reverse", "gRPC"] as const) {
     for (let n = 0; n < 400; n++) openGrpc(session, Range.path).end(framed(RangeRequest.encode(request)));
     await eventually("calls are dropped", async () => (await metric('shed_total{action="dropped call"}')) > 0);
 
-    await client.ask(Put, PutRequest.create({ key: Buffer.from("light") }));
+    await client.request(Put, PutRequest.create({ key: Buffer.from("light") }));
     session.destroy();
     await eventually("the memory is released", async () => (await metric('used_bytes{kind="reads"}')) === 0);
-    assert.equal((await client.ask(Range, request)).kvs.filter((kv) => kv.value.equals(value)).length, 30);
+    assert.equal((await client.request(Range, request)).kvs.filter((kv) => kv.value.equals(value)).length, 30);
     const parts = await client.collect(RangeStream, request);
     assert.ok(parts.kind === "answered");
     assert.equal(parts.response.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []).length, 30);
@@ -53,7 +53,7 @@ for (const kind of ["reverse", "gRPC"] as const) {
     const request = PutRequest.create({ key: all.key, value });
     for (let n = 0; n < 16; n++) openGrpc(session, Put.path).write(framed(PutRequest.encode(request)).subarray(0, 100));
     await eventually("uploads are reserved", async () => (await metric("used_bytes")) > budgetBytes / 2);
-    await client.ask(Put, request);
+    await client.request(Put, request);
     await eventually("uploads are dropped", async () => (await metric('shed_total{action="dropped call"}')) > 0);
   });
 
@@ -79,7 +79,7 @@ for (const kind of ["reverse", "gRPC"] as const) {
 
 test("a gRPC proxy joins the events of a revision, and fails the watch if they exceed its memory", async (t) => {
   const { client } = await startWithSmallBudget(t, "gRPC");
-  const deleteAll = async () => (await client.ask(DeleteRange, DeleteRangeRequest.create(all))).header!.revision;
+  const deleteAll = async () => (await client.request(DeleteRange, DeleteRangeRequest.create(all))).header!.revision;
   await fill(client, 4);
   const joined = await firstEvents(client, await deleteAll());
   assert.equal("events" in joined && !joined.fragment && joined.events.length, 4);

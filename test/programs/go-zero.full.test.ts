@@ -43,7 +43,7 @@ test("go-zero stays registered through a plain-text proxy after its endpoint syn
     assert.ok(await service.log.shows(pattern, waiting), `expected ${pattern}:\n${service.log.tail}`);
   };
   const range = etcdserverpb.RangeRequest.create({ key: Buffer.from("orders/"), rangeEnd: Buffer.from("orders0") });
-  const readRegistration = async () => (await member.client.ask(Range, range)).kvs[0];
+  const readRegistration = async () => (await member.client.request(Range, range)).kvs[0];
   const registration = await eventually("the service is registered", readRegistration);
   await logs(/set etcd endpoints by autoSync/);
 

@@ -116,7 +116,7 @@ test("SeaweedFS stores, lists and returns the copies", async (t) => {
       ETCD_BACKUP_COPY_CREDENTIALS: credentialsFile,
       ETCD_BACKUP_ENCRYPT_TO: await identityToRecipient(identity),
     };
-    await place.made(server.endpoint, [], env);
+    await place.backUp(server.endpoint, [], env);
     await client.fill(new SeededRandom(testSeed), { keys: 100, leases: [] });
     const { path, copied } = JSON.parse((await place.run(server.endpoint, ["-w", "json"], env)).stdout);
     assert.deepEqual(

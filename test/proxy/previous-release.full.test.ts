@@ -26,10 +26,10 @@ async function connect(t: TestContext, { kind, endpoint, process }: RunningProxy
   });
   const check = async (revisions: readonly number[]) => {
     await lease.renew(id);
-    const { kvs } = await client.ask(Range, etcdserverpb.RangeRequest.create({ key }));
+    const { kvs } = await client.request(Range, etcdserverpb.RangeRequest.create({ key }));
     assert.equal(kvs[0]!.modRevision, revisions.at(-1));
     await eventually(`the ${kind} forwards a write`, () =>
-      client.ask(Put, etcdserverpb.PutRequest.create({ key: Buffer.from("other") })),
+      client.request(Put, etcdserverpb.PutRequest.create({ key: Buffer.from("other") })),
     );
     for (const watch of watches) {
       await watch.reached(revisions.at(-1)!);

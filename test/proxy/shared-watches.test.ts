@@ -118,7 +118,10 @@ for (const kind of kinds) {
     const keys = ["a", "b", "c"];
     const put = async (bytes: number) => {
       writes.push(pick(keys));
-      await member.client.ask(Put, PutRequest.create({ key: Buffer.from(writes.at(-1)!), value: Buffer.alloc(bytes) }));
+      await member.client.request(
+        Put,
+        PutRequest.create({ key: Buffer.from(writes.at(-1)!), value: Buffer.alloc(bytes) }),
+      );
     };
     const requestProgress = (one: CheckedStream) => one.send({ progressRequest: WatchProgressRequest.create() });
     const actions: ((one: CheckedStream) => unknown)[] = [
@@ -179,7 +182,8 @@ for (const kind of kinds) {
     await ctl("role grant-permission r read k", "auth enable");
     const client = connect();
     const logIn = async (name: string) => ({
-      token: (await client.ask(Authenticate, etcdserverpb.AuthenticateRequest.create({ name, password: "pw" }))).token,
+      token: (await client.request(Authenticate, etcdserverpb.AuthenticateRequest.create({ name, password: "pw" })))
+        .token,
     });
     const watch = async (metadata = {}) => {
       const watching = new WatchingClient(client, metadata);

@@ -25,7 +25,7 @@ function callByGrpc({ endpoint }: RunningProxy): Caller {
   const responses = renewals[Symbol.asyncIterator]();
   const range = etcdserverpb.RangeRequest.create({ key: Buffer.from("key") });
   return {
-    read: async () => (await client.ask(Range, range)).header!.memberId,
+    read: async () => (await client.request(Range, range)).header!.memberId,
     async renew(id) {
       renewals.write(etcdserverpb.LeaseKeepAliveRequest.create({ id }));
       return Number((await responses.next()).value.ttl);

@@ -3,25 +3,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
-import { beginLife, type Life, Machine, passTimeUntil } from "./member-life.ts";
+import { type Incarnation, Machine, passTimeUntil, startIncarnation } from "./member-incarnation.ts";
 
 const minuteMs = 60_000;
 const ttl = 3_600n;
 const kept = { leaseCheckpoint: true, leaseCheckpointPersist: true };
 
-async function live(machine: Machine, options: Parameters<typeof beginLife>[1]): Promise<Life> {
-  const life = await beginLife(machine, options);
-  assert.ok("member" in life, "the member starts");
-  return life;
+async function live(machine: Machine, options: Parameters<typeof startIncarnation>[1]): Promise<Incarnation> {
+  const incarnation = await startIncarnation(machine, options);
+  assert.ok("member" in incarnation, "the member starts");
+  return incarnation;
 }
 
-async function remaining({ member, clock }: Life, id: bigint): Promise<number> {
+async function remaining({ member, clock }: Incarnation, id: bigint): Promise<number> {
   const response = await passTimeUntil(clock, member.leases.timeToLive({ leaseId: id, keys: false }));
   assert.notEqual(response.ttl, -1n);
   return Number(response.ttl);
 }
 
-async function grant({ member, clock }: Life): Promise<bigint> {
+async function grant({ member, clock }: Incarnation): Promise<bigint> {
   const request = etcdserverpb.LeaseGrantRequest.create({ id: 77n, ttl });
   return (await passTimeUntil(clock, member.leases.grant(request))).id;
 }

@@ -9,7 +9,7 @@ import { byTier, testSeeds } from "../../src/platform/base/testing/test-run.ts";
 import { decodePayload, type Member } from "../../src/server/core/index.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import { afterOperation, emptyKeySpace, type KeySpaceState, type Operation, requestOf } from "./key-space-model.ts";
-import { beginLife, type Life, Machine, passTimeUntil, settle } from "./member-life.ts";
+import { type Incarnation, Machine, passTimeUntil, settle, startIncarnation } from "./member-incarnation.ts";
 
 const { RangeRequest } = etcdserverpb;
 const keys = ["a", "b", "c", "d", "e", "f"];
@@ -128,15 +128,15 @@ async function checkPast(member: Member, past: ReadonlyMap<number, KeySpaceState
 }
 
 /** Sends requests, several at a time, until the power fails or all are sent. */
-async function live(life: Life, history: History, random: SeededRandom): Promise<void> {
+async function live(incarnation: Incarnation, history: History, random: SeededRandom): Promise<void> {
   const running = new Set<Promise<void>>();
   const failures: unknown[] = [];
-  for (let n = 0; n < operationsPerLife && !life.isDead; n++) {
+  for (let n = 0; n < operationsPerLife && !incarnation.isDead; n++) {
     const operation = randomOperation(random, history.latest);
     const before = history.latest;
     const after = afterOperation(before, operation);
     const position = history.states.push(after) - 1;
-    const call = perform(life.member, operation).then(
+    const call = perform(incarnation.member, operation).then(
       (revision) => {
         // In any order of responses: requests enter the log in the order in which they are made.
         history.acknowledged = Math.max(history.acknowledged, position);
@@ -150,22 +150,22 @@ async function live(life: Life, history: History, random: SeededRandom): Promise
     );
     const tracked = call.catch((error: unknown) => void failures.push(error)).finally(() => running.delete(tracked));
     running.add(tracked);
-    if (random.below(3) === 0) await Promise.race([life.clock.advance(random.below(90)), life.death]);
-    if (running.size >= inFlightMax) await answered(life, running);
+    if (random.below(3) === 0) await Promise.race([incarnation.clock.advance(random.below(90)), incarnation.death]);
+    if (running.size >= inFlightMax) await answered(incarnation, running);
   }
-  await answered(life, running);
+  await answered(incarnation, running);
   if (failures.length > 0) throw failures[0];
 }
 
 /** All requests have a response, or the member is dead. */
-async function answered(life: Life, running: Iterable<Promise<void>>): Promise<void> {
-  await passTimeUntil(life.clock, Promise.race([life.death, Promise.all(running)]));
+async function answered(incarnation: Incarnation, running: Iterable<Promise<void>>): Promise<void> {
+  await passTimeUntil(incarnation.clock, Promise.race([incarnation.death, Promise.all(running)]));
 }
 
 /** The power may also fail while the member stops. */
-async function stopOrDie(life: Life): Promise<void> {
+async function stopOrDie(incarnation: Incarnation): Promise<void> {
   try {
-    await passTimeUntil(life.clock, life.stop());
+    await passTimeUntil(incarnation.clock, incarnation.stop());
   } catch (error) {
     assert.match(String(error), /EPOWER|EIO|WalError|BackendError/);
   }
@@ -182,18 +182,18 @@ async function runSeed(seed: number, lives: number): Promise<number> {
   for (let n = 0; n < lives; n++) {
     const isLast = n === lives - 1;
     if (!isLast) machine.failAt(random.below(120), random.below(4) === 0 ? "EIO" : "power-cut");
-    const life = await beginLife(machine);
-    if ("reason" in life) {
-      assert.match(String(life.reason), /EPOWER|EIO|Wal|BackendError/i, `life ${n}`);
+    const incarnation = await startIncarnation(machine);
+    if ("reason" in incarnation) {
+      assert.match(String(incarnation.reason), /EPOWER|EIO|Wal|BackendError/i, `life ${n}`);
     } else {
       served++;
-      state = await passTimeUntil(life.clock, checkState(life.member, unclear));
+      state = await passTimeUntil(incarnation.clock, checkState(incarnation.member, unclear));
       for (const revision of past.keys()) if (revision > state.revision) past.delete(revision);
-      await checkPast(life.member, past, state);
+      await checkPast(incarnation.member, past, state);
       unclear = new History(state);
-      await live(life, unclear, random);
+      await live(incarnation, unclear, random);
       for (const one of unclear.states) past.set(one.revision, one);
-      if (!life.isDead && random.below(3) === 0) await stopOrDie(life);
+      if (!incarnation.isDead && random.below(3) === 0) await stopOrDie(incarnation);
     }
     await settle();
     machine.crash();
@@ -217,7 +217,7 @@ test("after a power failure or disk error at any moment a member has everything 
 
 test("a member restarts from a log without its old segments, even if the store lost its newest commits", async () => {
   const machine = new Machine(7);
-  const first = await beginLife(machine);
+  const first = await startIncarnation(machine);
   assert.ok("member" in first);
   const value = "x".repeat(1_000_000);
   const { walDir } = machine;
@@ -232,7 +232,7 @@ test("a member restarts from a log without its old segments, even if the store l
   assert.ok(!(await segments()).includes(oldest!), "the oldest segment was removed");
   await settle();
   machine.crash();
-  const second = await beginLife(machine);
+  const second = await startIncarnation(machine);
   assert.ok("member" in second, "reason" in second ? String(second.reason) : "");
   assert.ok(isSame(await passTimeUntil(second.clock, readState(second.member)), before));
 });

@@ -33,7 +33,7 @@ import type { PeerHandler, SnapshotFormat } from "../../src/server/peer/index.ts
 import { encodeV2State, initialMembers } from "../../src/store/membership/index.ts";
 import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
 import { planStoreImage } from "../../src/store/snapshot/index.ts";
-import { Machine, passTimeUntil, settle, simulatedOptions } from "./member-life.ts";
+import { Machine, passTimeUntil, settle, simulatedOptions } from "./member-incarnation.ts";
 
 const nobody = (): void => undefined;
 const silent: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
@@ -105,7 +105,7 @@ function failAt({ disk }: Machine, operation: number, fate: Fate): () => boolean
 }
 
 /** One incarnation of the follower. */
-class Life {
+class Incarnation {
   readonly clock = new ManualClock();
   readonly #died = Promise.withResolvers<void>();
   isDead = false;
@@ -114,11 +114,11 @@ class Life {
   #handler!: PeerHandler;
   #running!: RunningMember;
 
-  static async begin(machine: Machine): Promise<Life | undefined> {
-    const life = new Life();
+  static async begin(machine: Machine): Promise<Incarnation | undefined> {
+    const incarnation = new Incarnation();
     try {
-      await life.#start(machine);
-      return life;
+      await incarnation.#start(machine);
+      return incarnation;
     } catch (error) {
       assert.match(String(error), /EPOWER|EIO|Wal/);
       return undefined;
@@ -207,7 +207,7 @@ async function runCrash(
   { failing, fate, seed }: { failing: number; fate: Fate; seed: number },
 ): Promise<"failed" | "through"> {
   const machine = new Machine(seed);
-  const first = await Life.begin(machine);
+  const first = await Incarnation.begin(machine);
   assert.ok(first !== undefined);
   const before = await first.state();
   const isAhead = failAt(machine, failing, fate);
@@ -216,7 +216,7 @@ async function runCrash(
   const isThrough = isAhead();
   await settle();
   machine.crash();
-  const second = await Life.begin(machine);
+  const second = await Incarnation.begin(machine);
   assert.ok(second !== undefined, "it starts again");
   await settle();
   const after = await second.state();
@@ -229,7 +229,7 @@ async function runCrash(
   await second.receive(sent);
   assert.deepEqual(await second.state(), { hash: sent.hash, revision: sent.revision });
   await second.stop();
-  const third = await Life.begin(machine);
+  const third = await Incarnation.begin(machine);
   assert.deepEqual(await third?.state(), { hash: sent.hash, revision: sent.revision });
   assert.deepEqual(await leftovers(machine), []);
   await third?.stop();

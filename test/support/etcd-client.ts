@@ -97,7 +97,7 @@ export class EtcdClient {
    * Like `call`, but a failure fails the test. Reads that fail on a leader change are retried, as upstream clients
    * do.
    */
-  async ask<Request, Response>(
+  async request<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Request,
     options?: CallOptions,

@@ -73,7 +73,7 @@ export class TestServer {
   }
 
   /** Sends a message to a module in `nodeArgs` and resolves with the next message from it. */
-  ask(message: string): Promise<unknown> {
+  request(message: string): Promise<unknown> {
     return new Promise((resolve) => {
       this.#process.child.once("message", resolve);
       this.#process.child.send(message);

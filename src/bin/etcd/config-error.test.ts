@@ -18,7 +18,7 @@ const texts: Readonly<Record<string, string>> = {
   "/etc/etcd/other.conf": "ETCD_NAME=other\n",
 };
 
-function told(env: Record<string, string>): Promise<string> {
+function errorFor(env: Record<string, string>): Promise<string> {
   return formatConfigError(mistake, {
     env,
     readFile: async (path) => {
@@ -31,7 +31,7 @@ function told(env: Record<string, string>): Promise<string> {
 
 test("an error in a file of the unit is reported with file and line", async () => {
   assert.equal(
-    await told({ SETTINGS_FILES: "/etc/etcd/etcd.conf:/etc/default/etcd" }),
+    await errorFor({ SETTINGS_FILES: "/etc/etcd/etcd.conf:/etc/default/etcd" }),
     'Cannot start: invalid value for --election-timeout: value "abc" from file /etc/etcd/etcd.conf:4 (ETCD_ELECTION_TIMEOUT), ' +
       "allowed: a positive integer (milliseconds)\n" +
       "Run etcd --check-config to check all settings of the service.\n",
@@ -40,13 +40,13 @@ test("an error in a file of the unit is reported with file and line", async () =
 
 test("elsewhere it is reported with the variable", async () => {
   for (const env of [{}, { SETTINGS_FILES: "/etc/etcd/other.conf" }]) {
-    assert.equal(await told(env), `${mistake.message}\nRun etcd --help for all settings.\n`);
+    assert.equal(await errorFor(env), `${mistake.message}\nRun etcd --help for all settings.\n`);
   }
 });
 
 test("in the journal it has the priority of an error", async () => {
   const { dev, ino } = fstatSync(2);
-  const lines = (await told({ JOURNAL_STREAM: `${dev}:${ino}` })).trimEnd().split("\n");
+  const lines = (await errorFor({ JOURNAL_STREAM: `${dev}:${ino}` })).trimEnd().split("\n");
   assert.deepEqual(
     lines.map((line) => line.slice(0, 4)),
     ["<3>C", "<3>R"],

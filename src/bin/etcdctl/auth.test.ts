@@ -19,7 +19,7 @@ async function statusOf(t: TestContext, enabled: boolean, format: string) {
 }
 
 /** The output of etcdctl 3.5.35 and 3.6.16. */
-const told: readonly (readonly [format: string, enabled: boolean, stdout: string])[] = [
+const outputs: readonly (readonly [format: string, enabled: boolean, stdout: string])[] = [
   ["simple", false, "Authentication Status: false\nAuthRevision: 1\n"],
   ["simple", true, "Authentication Status: true\nAuthRevision: 1\n"],
   ["json", false, '{"header":{"cluster_id":11,"member_id":12,"revision":2,"raft_term":3},"authRevision":1}\n'],
@@ -31,7 +31,7 @@ const told: readonly (readonly [format: string, enabled: boolean, stdout: string
   ["protobuf", true, "\n\b\b\u000b\u0010\f\u0018\u0002 \u0003\u0010\u0001\u0018\u0001"],
 ];
 
-for (const [format, enabled, stdout] of told) {
+for (const [format, enabled, stdout] of outputs) {
   test(`auth status in the form ${format}, enabled: ${enabled}`, async (t) => {
     assert.deepEqual(await statusOf(t, enabled, format), { exit: 0, stdout, stderr: "" });
   });

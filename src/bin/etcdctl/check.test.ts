@@ -126,8 +126,8 @@ test("check datascale writes nothing if the server does not report its memory", 
   const { io, invocation, setting } = invoke("datascale", server, {});
   const load = { clients: 2, keys: 10 };
   await assert.rejects(checkDatascale(invocation, setting, load), QuietExit);
-  const told = /FAIL: Could not read process_resident_memory_bytes before the put operations\.\n$/;
-  assert.match(io.stdoutText, told);
+  const message = /FAIL: Could not read process_resident_memory_bytes before the put operations\.\n$/;
+  assert.match(io.stdoutText, message);
   assert.equal(keys.size, 0);
 });
 

@@ -54,9 +54,9 @@ test("a burst of more lines than the buffer holds is counted, not kept", async (
   for (let i = 0; i < 500; i++) logger.info(`line ${i}`, { filler: "x".repeat(4_000) });
   await log.close();
   const lines = linesOf(path);
-  const told = lines.at(-1)!;
-  assert.equal(told.msg, "dropped log lines of a slow or failing output");
-  assert.equal((told.count as number) + lines.length - 1, 500);
+  const lastLine = lines.at(-1)!;
+  assert.equal(lastLine.msg, "dropped log lines of a slow or failing output");
+  assert.equal((lastLine.count as number) + lines.length - 1, 500);
 });
 
 test("an output for other lines writes all of them, and is shared if the log has the same", async (t) => {

@@ -78,7 +78,7 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
   });
   const call = openCall();
   const header = { revision: 7 };
-  const ask = async (method: MethodDescriptor, request: unknown, response: unknown) => {
+  const send = async (method: MethodDescriptor, request: unknown, response: unknown) => {
     await audit.wrapUnary(method.path, async () => {
       reportWrite(call, (response as { result: OperationResult }).result);
       return response;
@@ -102,7 +102,7 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
   const common = { user: "ann", remote: "127.0.0.1:1", outcome: "OK", revision: 7, ms: 1.2 };
   const key = bytes("k");
   const result = { kind: "put", revision: 7, previous: undefined };
-  assert.deepEqual(await ask(KV.Put, PutRequest.create({ key }), { header, result }), {
+  assert.deepEqual(await send(KV.Put, PutRequest.create({ key }), { header, result }), {
     ...common,
     method: KV.Put.path,
     keys: [{ key: "k" }],
@@ -110,7 +110,7 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
   });
   const nothing = { kind: "deleteRange", revision: 7, deleted: 0, previous: [] };
   const deletion = DeleteRangeRequest.create({ key });
-  assert.deepEqual(await ask(KV.DeleteRange, deletion, { header, result: nothing }), {
+  assert.deepEqual(await send(KV.DeleteRange, deletion, { header, result: nothing }), {
     ...common,
     method: KV.DeleteRange.path,
     keys: [{ key: "k" }],

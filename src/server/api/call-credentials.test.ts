@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { beginLife, type Life, Machine, passTimeUntil } from "../../../test/sim/member-life.ts";
+import { type Incarnation, Machine, passTimeUntil, startIncarnation } from "../../../test/sim/member-incarnation.ts";
 import { anonymous } from "../../store/auth/index.ts";
 import { authpb, etcdserverpb } from "../../wire/protobuf/index.ts";
 import { extractCredentials, identify } from "./call-credentials.ts";
@@ -23,9 +23,9 @@ test("a token is accepted as gRPC clients send it, and as clients of the JSON ga
 });
 
 test("a client without a token is the user named in its certificate, except behind a JSON gateway", async (t) => {
-  const life = (await beginLife(new Machine(1))) as Life;
-  t.after(() => passTimeUntil(life.clock, life.stop()));
-  const { member } = life;
+  const incarnation = (await startIncarnation(new Machine(1))) as Incarnation;
+  t.after(() => passTimeUntil(incarnation.clock, incarnation.stop()));
+  const { member } = incarnation;
   const options = authpb.UserAddOptions.create({ noPassword: true });
   await member.users.add(AuthUserAddRequest.create({ name: "root", options }), anonymous);
   const authUserGrantRole = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });

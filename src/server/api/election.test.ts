@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { beginLife, type Life, Machine, passTimeUntil, settle } from "../../../test/sim/member-life.ts";
+import {
+  type Incarnation,
+  Machine,
+  passTimeUntil,
+  settle,
+  startIncarnation,
+} from "../../../test/sim/member-incarnation.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { anonymous } from "../../store/auth/index.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
@@ -18,10 +24,10 @@ const { LockRequest, UnlockRequest } = v3lockpb;
 const name = Buffer.from("election");
 
 async function startMember(t: TestContext): Promise<Member> {
-  const life = await beginLife(new Machine(1));
-  assert.ok("member" in life);
-  t.after(() => passTimeUntil((life as Life).clock, (life as Life).stop()));
-  return life.member;
+  const incarnation = await startIncarnation(new Machine(1));
+  assert.ok("member" in incarnation);
+  t.after(() => passTimeUntil((incarnation as Incarnation).clock, (incarnation as Incarnation).stop()));
+  return incarnation.member;
 }
 
 function run(member: Member, value: string, call = openCall()) {

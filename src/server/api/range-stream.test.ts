@@ -22,7 +22,7 @@ function partOf(n: number, isLast: boolean): RangeResult {
 }
 
 /** Requests a range with this many parts. */
-function ask(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
+function send(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
   const seen = { read: 0, releases: 0 };
   const range = {
     next: async () => {
@@ -43,7 +43,7 @@ function ask(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
 }
 
 test("each part is a message, and the last one has the header and the totals", async () => {
-  const { client, seen } = ask(12);
+  const { client, seen } = send(12);
   openWindows(client);
   assert.deepEqual(await statusOf(client), ["grpc-status: 0"]);
   const messages = messagesOf(client, RangeStreamResponse).map((part) => part.rangeResponse!);
@@ -61,7 +61,7 @@ test("each part is a message, and the last one has the header and the totals", a
 });
 
 test("for a client that reads nothing, only a few parts are read ahead", async () => {
-  const { clock, client, seen } = ask(12);
+  const { clock, client, seen } = send(12);
   for (let turn = 0; turn < 50; turn++) await clock.yield();
   assert.equal(seen.read, partsAheadMax);
   assert.equal(seen.releases, 0);
@@ -71,7 +71,7 @@ test("for a client that reads nothing, only a few parts are read ahead", async (
 });
 
 test("reading ends when the client disconnects", async () => {
-  const { clock, client, seen } = ask(12);
+  const { clock, client, seen } = send(12);
   for (let turn = 0; turn < 50; turn++) await clock.yield();
   client.write(frame(FrameType.rstStream, 0, 1, uint32Bytes(8)));
   for (let turn = 0; turn < 50; turn++) await clock.yield();
@@ -84,7 +84,7 @@ test("options that need all key-values before the first can be sent are rejected
     [{ sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.MOD }, "custom%20sort%20orders"],
     [{ maxModRevision: 4n }, "revision%20filters"],
   ] as const) {
-    const { client } = ask(1, fields);
+    const { client } = send(1, fields);
     const [status, text] = await statusOf(client);
     assert.equal(status, "grpc-status: 12");
     assert.equal(
@@ -92,7 +92,7 @@ test("options that need all key-values before the first can be sent are rejected
       decodeURIComponent(`grpc-message: RangeStream does not support ${message}`),
     );
   }
-  const { client } = ask(1, { sortOrder: SortOrder.ASCEND });
+  const { client } = send(1, { sortOrder: SortOrder.ASCEND });
   openWindows(client);
   assert.deepEqual(await statusOf(client), ["grpc-status: 0"]);
 });

@@ -40,14 +40,14 @@ class FakeSnapshot implements ClientSnapshot {
   }
 }
 
-function ask(snapshot: ClientSnapshot | undefined) {
+function send(snapshot: ClientSnapshot | undefined) {
   const member = { status: { storageVersion: "3.7.0" }, snapshots: { open: () => snapshot } };
   return callOnce((clock) => snapshotMethod({ member, clock, logger: silent }));
 }
 
 test("the file comes in pieces with the remaining size, then its checksum", async () => {
   const snapshot = new FakeSnapshot(9);
-  const { client } = ask(snapshot);
+  const { client } = send(snapshot);
   openWindows(client);
   assert.deepEqual(await statusOf(client), ["grpc-status: 0"]);
   const messages = messagesOf(client, SnapshotResponse);
@@ -69,7 +69,7 @@ test("the file comes in pieces with the remaining size, then its checksum", asyn
 
 test("for a client that does not read, only its queue is filled, and the snapshot is aborted in the end", async () => {
   const snapshot = new FakeSnapshot(1_000);
-  const { clock, client } = ask(snapshot);
+  const { clock, client } = send(snapshot);
   await client.settled();
   for (let turn = 0; turn < 100; turn++) await clock.yield();
   const { taken } = snapshot;
@@ -89,7 +89,7 @@ test("for a client that does not read, only its queue is filled, and the snapsho
 
 test("a client that disconnects holds nothing", async () => {
   const snapshot = new FakeSnapshot(1_000);
-  const { clock, client } = ask(snapshot);
+  const { clock, client } = send(snapshot);
   await client.settled();
   client.hangUp();
   for (let turn = 0; turn < 100; turn++) await clock.yield();
@@ -98,7 +98,7 @@ test("a client that disconnects holds nothing", async () => {
 });
 
 test("clients beyond the limit are rejected with the reason", async () => {
-  const { client } = ask(undefined);
+  const { client } = send(undefined);
   assert.deepEqual(await statusOf(client), [
     "grpc-status: 8",
     "grpc-message: etcdserver: too many snapshots are being sent: 4 at a time are allowed",
@@ -114,7 +114,7 @@ test("a snapshot counts in the memory budget from before the store is read until
     whilePreparing = chargedBytes();
     return chunkBytes;
   });
-  const { client } = ask(snapshot);
+  const { client } = send(snapshot);
   openWindows(client);
   assert.deepEqual(await statusOf(client), ["grpc-status: 0"]);
   assert.ok(whilePreparing >= snapshotWorkBytes && chargedBytes() < snapshotWorkBytes);

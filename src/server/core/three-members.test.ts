@@ -180,11 +180,11 @@ test("a leader whose process exited is replaced before an election timeout, and 
     cluster.put(followers[0]!, "key", "sent to the old leader"),
     /timed out, possibly due to previous leader failure/,
   );
-  const told = followers.map(({ id }) => id);
-  cluster.network.reportGone(old.id, told);
+  const notified = followers.map(({ id }) => id);
+  cluster.network.reportGone(old.id, notified);
   await write;
   const leader = followers.find(({ raft }) => raft.isLeader);
-  assert.equal(leader?.id, told.toSorted((a, b) => (a < b ? -1 : 1))[0]);
+  assert.equal(leader?.id, notified.toSorted((a, b) => (a < b ? -1 : 1))[0]);
   await cluster.put(followers[0]!, "key", "sent to the new leader");
   assert.equal(await cluster.get(followers[1]!, "key"), "sent to the new leader");
   assert.ok(clock.monotonicMs() - startMs < options.electionTimeoutMs, "nobody had to time out");

@@ -23,7 +23,7 @@ interface Sent {
   readonly body?: Buffer;
 }
 
-async function ask(peer: TestPeer, sent: Sent): Promise<readonly [number, string]> {
+async function send(peer: TestPeer, sent: Sent): Promise<readonly [number, string]> {
   const { method = "POST", path = "/raft", headers = appliance, body } = sent;
   const init = { method, headers, ...(body === undefined ? {} : { body: new Uint8Array(body) }) };
   const response = await fetch(peer.url + path, init);
@@ -34,14 +34,14 @@ test("a request of another cluster, version or name is rejected as in etcd", asy
   const peer = await TestPeer.start(t, 1n, { handler: { isRemoved: (id) => id === 9n } });
   peer.transport.setMember(2n, [peer.url]);
   const stream = (headers: Record<string, string>, path = "/raft/stream/message/2") =>
-    ask(peer, { method: "GET", path, headers: { ...appliance, "X-Raft-To": "1", ...headers } });
+    send(peer, { method: "GET", path, headers: { ...appliance, "X-Raft-To": "1", ...headers } });
   const foreign = { ...appliance, "X-Etcd-Cluster-ID": "c2" };
   const mismatch = [412, "cluster ID mismatch"];
   const incompatible = [412, "incompatible version"];
-  assert.deepEqual(await ask(peer, { headers: foreign, body: vote }), mismatch);
-  assert.deepEqual(await ask(peer, { path: "/raft/snapshot", headers: foreign }), mismatch);
+  assert.deepEqual(await send(peer, { headers: foreign, body: vote }), mismatch);
+  assert.deepEqual(await send(peer, { path: "/raft/snapshot", headers: foreign }), mismatch);
   assert.deepEqual(await stream(foreign), mismatch);
-  assert.deepEqual(await ask(peer, { headers: {}, body: vote }), incompatible);
+  assert.deepEqual(await send(peer, { headers: {}, body: vote }), incompatible);
   assert.deepEqual(await stream({ "X-Server-Version": "2.3.8" }), incompatible);
   assert.deepEqual(await stream({ "X-Min-Cluster-Version": "3.6.0" }), incompatible);
   assert.deepEqual(await stream({ "X-Server-Version": "newest" }), incompatible);
@@ -51,10 +51,10 @@ test("a request of another cluster, version or name is rejected as in etcd", asy
   assert.deepEqual(await stream({}, "/raft/stream/message/xyz"), [404, "invalid from"]);
   assert.deepEqual(await stream({}, "/raft/stream/gossip/2"), [404, "invalid path"]);
   const removed = encodeMessage(message({ type: MessageType.vote, from: 9n, to: 1n }));
-  const response = await ask(peer, { body: removed });
+  const response = await send(peer, { body: removed });
   assert.deepEqual(response, [403, "cannot process message from removed member"]);
   const misled = encodeMessage(message({ type: MessageType.vote, from: 2n, to: 4n }));
-  assert.deepEqual(await ask(peer, { body: misled }), [412, "to field mismatch"]);
+  assert.deepEqual(await send(peer, { body: misled }), [412, "to field mismatch"]);
   assert.deepEqual(peer.received, []);
 });
 
@@ -62,7 +62,7 @@ test("a member of another cluster gets no hash, as a difference would look like 
   const peer = await TestPeer.start(t, 1n);
   const statusFor = async (clusterId: string): Promise<number> => {
     const headers = { "X-Etcd-Cluster-ID": clusterId };
-    return (await ask(peer, { method: "GET", path: "/members/hashkv", headers }))[0];
+    return (await send(peer, { method: "GET", path: "/members/hashkv", headers }))[0];
   };
   const noQuestion = 400;
   assert.deepEqual([await statusFor("c2"), await statusFor("c1")], [412, noQuestion]);
@@ -73,13 +73,13 @@ test("wrong methods and paths are rejected", async (t) => {
   const posts = ["/raft", "/raft/snapshot", "/leases", "/leases/internal", "/members/promote/1"];
   const gets = ["/raft/stream/message/2", "/raft/probing", "/members", "/members/hashkv", "/version"];
   for (const path of posts) {
-    assert.deepEqual(await ask(peer, { method: "GET", path }), [405, "Method Not Allowed"], path);
+    assert.deepEqual(await send(peer, { method: "GET", path }), [405, "Method Not Allowed"], path);
   }
   for (const path of gets) {
-    assert.deepEqual(await ask(peer, { path }), [405, "Method Not Allowed"], path);
+    assert.deepEqual(await send(peer, { path }), [405, "Method Not Allowed"], path);
   }
   for (const path of ["/", "/raft/", "/raft/streams", "/v2/keys", "/members/", "/downgrade/enabled"]) {
-    const [status, text] = await ask(peer, { method: "GET", path });
+    const [status, text] = await send(peer, { method: "GET", path });
     assert.deepEqual([status, text], [404, "404 page not found"], path);
   }
 });
@@ -87,7 +87,7 @@ test("wrong methods and paths are rejected", async (t) => {
 test("bytes that are not a message are rejected, and logged once", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   for (let i = 0; i < 20; i++) {
-    const response = await ask(peer, { body: Buffer.from("ffff", "hex") });
+    const response = await send(peer, { body: Buffer.from("ffff", "hex") });
     assert.deepEqual(response, [400, "error unmarshalling raft message"]);
   }
   assert.equal(peer.logLimiter("failed to unmarshal Raft message").length, 1);
@@ -156,7 +156,7 @@ test("a connection that is reset is not a malformed request", async (t) => {
   await once(served, "data");
   served.resetAndDestroy();
   // Noticed after the reset.
-  assert.equal((await ask(peer, { method: "GET", path: "/version" }))[0], 200);
+  assert.equal((await send(peer, { method: "GET", path: "/version" }))[0], 200);
   assert.deepEqual(peer.logLimiter("received a malformed HTTP request"), []);
 });
 
@@ -210,7 +210,7 @@ test("unknown senders are evicted, the oldest first, so that they cannot fill th
   const peer = await TestPeer.start(t, 1n);
   for (let id = 100; id < 200; id++) {
     const headers = { ...appliance, "X-Server-From": id.toString(16), "X-PeerURLs": "http://127.0.0.1:1" };
-    await ask(peer, { headers, body: vote });
+    await send(peer, { headers, body: vote });
   }
   peer.transport.send([message({ type: MessageType.voteResp, to: 100n })]);
   peer.transport.send([message({ type: MessageType.voteResp, to: 199n })]);

@@ -29,8 +29,8 @@ test("a member reports the log positions in the last vote requests of others", a
   one.transport.send([message({ ...asking, index: 8 }), message({ ...asking, index: 9 }), append(70, [])]);
   await until("all have arrived", () => two.received.length === 3);
   const state: unknown = await (await fetch(`${two.url}/appliance/state`)).json();
-  const { agoMs, ...said } = (state as { candidates: { agoMs: number }[] }).candidates[0]!;
-  assert.deepEqual(said, { member: "1", lastTerm: 4, lastIndex: 9 });
+  const { agoMs, ...output } = (state as { candidates: { agoMs: number }[] }).candidates[0]!;
+  assert.deepEqual(output, { member: "1", lastTerm: 4, lastIndex: 9 });
   assert.ok(agoMs >= 0);
 });
 

@@ -7,7 +7,7 @@ import { resolveSettings } from "../../platform/config/index.ts";
 import { findOtherMember } from "./other-member.ts";
 
 /** The report for a start with these settings when only `full` holds a member. */
-async function told(
+async function describe(
   given: (dirs: { full: string; empty: string }) => {
     argv?: string[];
     env?: Record<string, string>;
@@ -34,23 +34,26 @@ async function told(
 }
 
 test("no member is created while another setting names a directory with one", async () => {
-  const inFile = await told(({ full, empty }) => ({ env: { ETCD_DATA_DIR: full }, file: `data-dir: ${empty}` }));
+  const inFile = await describe(({ full, empty }) => ({ env: { ETCD_DATA_DIR: full }, file: `data-dir: ${empty}` }));
   assert.equal(inFile, "/empty holds no member, and /full (from environment ETCD_DATA_DIR) holds one");
-  const byFlag = await told(({ full, empty }) => ({ argv: [`--data-dir=${empty}`], file: `data-dir: ${full}` }));
+  const byFlag = await describe(({ full, empty }) => ({ argv: [`--data-dir=${empty}`], file: `data-dir: ${full}` }));
   assert.equal(byFlag, "/empty holds no member, and /full (from file f:1 (data-dir)) holds one");
 });
 
 test("a directory is also found in quotes, and in a line that systemd ignores", async () => {
-  const exported = await told(({ full, empty }) => ({
+  const exported = await describe(({ full, empty }) => ({
     env: { ETCD_DATA_DIR: empty },
     unitFile: `export ETCD_DATA_DIR=${full}`,
   }));
   assert.match(exported ?? "", /^\/empty holds no member, and \/full \(from file .*etcd.conf:1 /);
-  const quoted = await told(({ full }) => ({ env: { ETCD_DATA_DIR: `"${full}"` } }));
+  const quoted = await describe(({ full }) => ({ env: { ETCD_DATA_DIR: `"${full}"` } }));
   assert.match(quoted ?? "", /and \/full \(from environment ETCD_DATA_DIR\) holds one$/);
 });
 
 test("one directory in several places is fine, and so is an empty one", async () => {
-  assert.equal(await told(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, file: `data-dir: ${empty}/` })), undefined);
-  assert.equal(await told(({ empty }) => ({ argv: [`--data-dir=${empty}`] })), undefined);
+  assert.equal(
+    await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, file: `data-dir: ${empty}/` })),
+    undefined,
+  );
+  assert.equal(await describe(({ empty }) => ({ argv: [`--data-dir=${empty}`] })), undefined);
 });

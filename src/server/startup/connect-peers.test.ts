@@ -84,8 +84,8 @@ test("an unexpected exception at the peer port fails its request and is counted"
 test("a member reports its data and the snapshot it was restored from", async (t) => {
   const { url, dataDir } = await connect(t);
   const state = async () => (await fetch(`${url}/appliance/state`)).json();
-  const told = { member: "a1", leader: "0", lastTerm: 2, lastIndex: 7, revision: 5 };
-  const has = { ...told, candidates: [] };
+  const reported = { member: "a1", leader: "0", lastTerm: 2, lastIndex: 7, revision: 5 };
+  const has = { ...reported, candidates: [] };
   assert.deepEqual(await state(), has);
   const note = restoreNotePath(dataDir);
   await mkdir(dirname(note));

@@ -4,15 +4,15 @@ import type { LogFields } from "../../platform/base/index.ts";
 import { warnReaddressed } from "./warn-readdressed.ts";
 
 function warningsFor(advertised: readonly string[], recorded: readonly string[]): LogFields[] {
-  const told: LogFields[] = [];
+  const logged: LogFields[] = [];
   const nobody = (): void => undefined;
-  const warn = (_message: string, fields: LogFields = {}): void => void told.push(fields);
+  const warn = (_message: string, fields: LogFields = {}): void => void logged.push(fields);
   const member = { id: 0xabn, name: "m", clientUrls: [], isLearner: false };
   warnReaddressed(
     { memberId: 0xabn, members: [{ ...member, peerUrls: recorded }], advertised },
     { debug: nobody, info: nobody, warn, error: nobody },
   );
-  return told;
+  return logged;
 }
 
 test("a member with new URLs is told how to update the cluster", () => {

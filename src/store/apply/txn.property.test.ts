@@ -162,7 +162,7 @@ function holdsFor(compare: etcdserverpb.Compare, pair: Pair): boolean {
 }
 
 /** A result of the appliance in the model's terms. */
-function told(result: OperationResult): unknown {
+function summarize(result: OperationResult): unknown {
   const pairOf = (payload: Parameters<typeof decodePayload>[0]): Pair => {
     const { key, value, createRevision, modRevision, version } = decodePayload(payload);
     const revisions = { created: createRevision, modified: modRevision, version };
@@ -176,7 +176,7 @@ function told(result: OperationResult): unknown {
     case "deleteRange":
       return { deleted: result.deleted, previous: result.previous.map(pairOf) };
     case "txn":
-      return { succeeded: result.succeeded, responses: result.responses.map(told) };
+      return { succeeded: result.succeeded, responses: result.responses.map(summarize) };
   }
 }
 
@@ -268,7 +268,7 @@ test("transactions of any shape respond, write and fail as the API documents", a
         const response = rejectionOf(() => {
           const result = stepByStep(state, one);
           assert.equal(result.revision, state.store.currentRevision);
-          return told(result);
+          return summarize(result);
         });
         assert.deepEqual(
           response,

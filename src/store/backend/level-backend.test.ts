@@ -80,8 +80,8 @@ test("a full disk is reported, retried and reported as recovered, and nothing is
   const disk = createMemoryDisk();
   const clock = new ManualClock();
   const backend = await disk.open({ clock });
-  const told: (string | undefined)[] = [];
-  backend.onDiskFull((error) => told.push(error?.message));
+  const reported: (string | undefined)[] = [];
+  backend.onDiskFull((error) => reported.push(error?.message));
   backend.put("lease", bytes("a"), bytes("1"));
   backend.setConsistentIndex({ index: 7, term: 1 });
   disk.failNextWrite(fullDisk());
@@ -89,11 +89,11 @@ test("a full disk is reported, retried and reported as recovered, and nothing is
   await turn();
   backend.put("lease", bytes("b"), bytes("2"));
   const second = backend.commit({ sync: true });
-  assert.deepEqual([told, clock.pendingTimers], [[fullDisk().message], 1]);
+  assert.deepEqual([reported, clock.pendingTimers], [[fullDisk().message], 1]);
   assert.deepEqual(await backend.get("lease", bytes("a")), bytes("1"));
   await clock.advance(1_000);
   await Promise.all([first, second]);
-  assert.deepEqual(told, [fullDisk().message, undefined]);
+  assert.deepEqual(reported, [fullDisk().message, undefined]);
   disk.crash(100);
   const after = await disk.open();
   assert.equal(after.consistentIndex.index, 7);

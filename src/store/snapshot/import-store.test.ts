@@ -46,7 +46,7 @@ const indexAt = (index: number): Buffer => {
 
 test("key-values of every known bucket are kept unchanged, and unknown buckets are reported", async () => {
   const warnings: [string, LogFields | undefined][] = [];
-  const logger: Logger = { ...silentLogger, warn: (...told) => warnings.push([told[0], told[1]]) };
+  const logger: Logger = { ...silentLogger, warn: (...events) => warnings.push([events[0], events[1]]) };
   const file = await boltOf({
     auth: [["authEnabled", "\x00"]],
     authUsers: [["root", "as it is"]],

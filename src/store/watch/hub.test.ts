@@ -426,13 +426,13 @@ test("if a key has very many watchers, they are notified in batches, and each ge
   assert.ok((await world.settle()) >= 600);
   const lines = client.takeLines();
   assert.equal(lines.at(-1), "id -1 rev 3", "progress is reported once all know the changes");
-  const told = new Map<string, string[]>();
+  const received = new Map<string, string[]>();
   for (const line of lines.slice(0, -1)) {
     const [, id, events] = /^id (\d+) rev \d: (.*)$/.exec(line)!;
-    told.set(id!, [...(told.get(id!) ?? []), events!]);
+    received.set(id!, [...(received.get(id!) ?? []), events!]);
   }
-  assert.equal(told.size, 600);
-  for (const events of told.values()) assert.equal(events.join(", "), "put a=1@2, put a=2@3");
+  assert.equal(received.size, 600);
+  for (const events of received.values()) assert.equal(events.join(", "), "put a=1@2, put a=2@3");
   assert.equal(world.hub.metrics.eventsSent, 1_200);
   assert.equal(world.hub.metrics.slowWatchers, 0);
 });

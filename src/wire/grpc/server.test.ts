@@ -144,7 +144,7 @@ test("a client that compresses its requests gets compressed responses", async ()
     whole[0] = 1;
     return whole;
   };
-  const ask = async (path: string): Promise<string> => {
+  const sendRequest = async (path: string): Promise<string> => {
     const fields = head(path, [["grpc-encoding", "gzip"]]);
     const streamId = send(client, { path, fields, body: packed("hi"), isEnded: path === "/t.T/Echo" });
     if (path === "/t.T/Chat") chats[0]!.send(Buffer.from("hi"));
@@ -152,7 +152,7 @@ test("a client that compresses its requests gets compressed responses", async ()
     assert.equal(payload[0], 1);
     return gunzipSync(payload.subarray(5)).toString();
   };
-  assert.deepEqual([await ask("/t.T/Echo"), await ask("/t.T/Chat")], ["hi", "hi"]);
+  assert.deepEqual([await sendRequest("/t.T/Echo"), await sendRequest("/t.T/Chat")], ["hi", "hi"]);
   client.hangUp();
 });
 

@@ -48,7 +48,7 @@ async function serve(handler: RequestHandler, maxConcurrentStreams = 100) {
 }
 
 /** One request, recorded. `consumes`: reads the response. */
-function ask(connection: Http2ClientConnection, { consumes = true } = {}) {
+function send(connection: Http2ClientConnection, { consumes = true } = {}) {
   const ended = Promise.withResolvers<ErrorCode | undefined>();
   const heads: ResponseHead[] = [];
   const seen = { heads, body: 0, stream: undefined as Http2Stream | undefined };
@@ -76,7 +76,7 @@ function ask(connection: Http2ClientConnection, { consumes = true } = {}) {
 test("bodies larger than all windows pass in both directions", async () => {
   const { connection, server } = await serve(new RecordingHandler(echo));
   const body = Buffer.alloc(3 * http2Limits.streamWindowBytes, "x");
-  const asked = [ask(connection), ask(connection)];
+  const asked = [send(connection), send(connection)];
   for (const { stream } of asked) {
     stream.sendPieces([body]);
     stream.finish();
@@ -98,9 +98,9 @@ test("a response that is not read stays within its window, and others continue",
     stream.finish();
   });
   const { connection, server } = await serve(handler);
-  const slow = ask(connection, { consumes: false });
+  const slow = send(connection, { consumes: false });
   slow.stream.finish();
-  const quick = ask(connection);
+  const quick = send(connection);
   quick.stream.finish();
   assert.equal(await quick.ended, undefined);
   assert.equal(quick.seen.body, large.length);
@@ -111,18 +111,18 @@ test("a response that is not read stays within its window, and others continue",
 
 test("the server's limit of streams is respected, less one", async () => {
   const { connection, server } = await serve(new RecordingHandler(), 3);
-  ask(connection);
+  send(connection);
   assert.equal(connection.hasRoom, true);
-  ask(connection);
+  send(connection);
   assert.equal(connection.hasRoom, false);
   await server.stop();
 });
 
 test("a request that was not sent before the connection ended counts as refused", async () => {
   const { connection, closed, server, reasons } = await serve(new RecordingHandler());
-  const sent = ask(connection);
+  const sent = send(connection);
   await new Promise((resolve) => setImmediate(resolve));
-  const unsent = ask(connection);
+  const unsent = send(connection);
   connection.destroy("the test cuts it");
   assert.equal(await unsent.ended, ErrorCode.refusedStream);
   assert.equal(await sent.ended, ErrorCode.connectError);
@@ -141,7 +141,7 @@ test("requests after the last stream ID in the server's GOAWAY count as refused"
   const { connection, ready, reasons } = connect(near);
   far.write(settings);
   await ready;
-  const [first, second] = [ask(connection), ask(connection)];
+  const [first, second] = [send(connection), send(connection)];
   far.write(goAway(first.stream.id));
   assert.equal(await second.ended, ErrorCode.refusedStream);
   assert.equal(connection.hasRoom, false);
@@ -179,7 +179,7 @@ test("data before the response's head resets only that stream", async () => {
   const { connection, ready } = connect(near);
   far.write(settings);
   await ready;
-  const { stream, ended } = ask(connection);
+  const { stream, ended } = send(connection);
   far.write(frame(FrameType.data, 0, stream.id, Buffer.alloc(1)));
   assert.equal(await ended, ErrorCode.protocolError);
   assert.equal(connection.hasRoom, true);
@@ -194,9 +194,9 @@ test("a burst of resets is delayed, so that the server keeps the connection", as
   server.accept(far);
   const { connection, ready, reasons } = connect(near, { clock: manual, limits });
   await ready;
-  for (let n = 0; n < 30; n++) ask(connection).stream.reset(ErrorCode.cancel);
+  for (let n = 0; n < 30; n++) send(connection).stream.reset(ErrorCode.cancel);
   const resetsAfterRoundTrip = async (): Promise<number> => {
-    const { stream, ended } = ask(connection);
+    const { stream, ended } = send(connection);
     stream.finish();
     assert.equal(await ended, undefined);
     return handler.requests.filter(({ reset }) => reset !== undefined).length;

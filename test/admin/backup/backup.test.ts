@@ -50,7 +50,7 @@ for (const kind of ["appliance", "upstream"] as const) {
     const { client, server } = await startOn(t, kind, join(dir, "member"));
     await client.fill(new SeededRandom(11), { keys: 300, leases: [7n] });
     const hash = await client.hash();
-    const path = await place.made(server.endpoint);
+    const path = await place.backUp(server.endpoint);
     assert.deepEqual(await place.names(), [basename(path)]);
     assert.ok(basename(path).endsWith(`-r${hash.revision}.db`));
     assert.equal((await stat(path)).mode & 0o777, 0o600);
@@ -88,16 +88,16 @@ test("old backups are removed if there are too many, and nothing else is", async
     await place.putOld("etcd-2020-01-03T000000Z-r2.db"),
     await place.putOld("etcd-2020-01-04T000000Z-r3.db"),
   ];
-  const path = await place.made(server.endpoint, ["--keep=3"]);
+  const path = await place.backUp(server.endpoint, ["--keep=3"]);
   assert.deepEqual(await place.names(), [...others, ...old.slice(1), basename(path)].sort());
   assert.equal((await place.metrics()).kept, 3);
   const { stdout } = await place.run(server.endpoint, ["-w", "json"], {
     ETCD_BACKUP_KEEP_FOR: "720h",
     ETCD_BACKUP_KEEP_AT_LEAST: "2",
   });
-  const said = JSON.parse(stdout) as { removed: string[]; isHeld: boolean };
-  assert.deepEqual(said.removed.sort(), old.slice(1));
-  assert.equal(said.isHeld, false);
+  const output = JSON.parse(stdout) as { removed: string[]; isHeld: boolean };
+  assert.deepEqual(output.removed.sort(), old.slice(1));
+  assert.equal(output.isHeld, false);
   assert.deepEqual(
     (await place.names()).filter((name) => others.includes(name)),
     others.sort(),
@@ -136,7 +136,7 @@ test("a cluster that is older than its backups does not remove them", async (t) 
 test("a failure is reported with its reason, and leaves old backups and the last success unchanged", async (t) => {
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
-  const good = await place.made(server.endpoint);
+  const good = await place.backUp(server.endpoint);
   const bytes = await readFile(good);
   const before = await place.metrics();
   const store = bytes.subarray(0, -32);
@@ -190,7 +190,7 @@ test("a backup that is interrupted leaves nothing", async (t) => {
 test("a member without a quorum is backed up, with a warning", async (t) => {
   const [place, other] = [await BackupPlace.make(t), await BackupPlace.make(t)];
   const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
-  const bytes = await readFile(await other.made(server.endpoint));
+  const bytes = await readFile(await other.backUp(server.endpoint));
   const alone = await serverOf(t, bytes, () => {
     throw new Rejection(status.UNAVAILABLE, "etcdserver: no leader");
   });
@@ -200,7 +200,7 @@ test("a member without a quorum is backed up, with a warning", async (t) => {
   assert.match(stderr, /^warning: no quorum \(.*no leader\); saved this member's data/);
   assert.match(stdout, /restored but not verified/);
   const [verified] = await other.names();
-  const stale = basename(await other.made(alone.endpoint, ["--keep=1"]));
+  const stale = basename(await other.backUp(alone.endpoint, ["--keep=1"]));
   assert.deepEqual(await other.names(), [verified, stale, stale.replace(/db$/, "stale")]);
 });
 
@@ -224,7 +224,7 @@ test("files that root creates belong to the owner of the directory", async (t) =
   const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   await mkdir(place.path);
   await chown(place.path, 12_345, 12_346);
-  const path = await place.made(server.endpoint);
+  const path = await place.backUp(server.endpoint);
   for (const file of [path, join(place.path, ".etcd-backup-lock")]) {
     const { uid, gid } = await stat(file);
     assert.deepEqual([uid, gid], [12_345, 12_346], file);
@@ -249,7 +249,7 @@ test("untrusted client and server certificates are reported", async (t) => {
   assert.equal(refused.exit, 1);
   assert.match(refused.stderr, /^Error: backup failed: no endpoint returned a snapshot: .*certificate/);
   assert.deepEqual(await place.names(), []);
-  await place.made(here, [], { ...own, ETCDCTL_CACERT: ca.caFile });
+  await place.backUp(here, [], { ...own, ETCDCTL_CACERT: ca.caFile });
 });
 
 test("a disk without space is reported before anything is written", async (t) => {
@@ -284,7 +284,7 @@ test("only one backup runs at a time, and the files of a killed one are removed"
   await first.close();
   await mkdir(join(dirname(first.unverified), "restored", "member"), { recursive: true });
   await writeFile(first.unverified, "half");
-  const path = await place.made(server.endpoint);
+  const path = await place.backUp(server.endpoint);
   assert.deepEqual(await place.names(), [basename(path)]);
 });
 

@@ -168,7 +168,7 @@ test("a command can store the copies", async (t) => {
   const { program, kept } = await createCopyCommand(t);
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "appliance", join(directory, "member"));
-  const path = await place.made(server.endpoint, ["--copy-to", program]);
+  const path = await place.backUp(server.endpoint, ["--copy-to", program]);
   const [name] = (await place.names()) as [string];
   assert.deepEqual(await readdir(kept), [name]);
   const bytes = await readFile(path);
@@ -198,7 +198,7 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
   // A lost machine with a wrong clock has left a backup of an earlier lineage.
   const { program, kept } = await createCopyCommand(t);
   await writeFile(join(kept, "etcd-2999-01-01T000000Z-r500.db"), "");
-  assert.match(await place.made(server.endpoint, ["--copy-to", program]), /etcd-2999-01-01T000001Z-r1.db$/);
+  assert.match(await place.backUp(server.endpoint, ["--copy-to", program]), /etcd-2999-01-01T000001Z-r1.db$/);
   assert.deepEqual(await report(), ["backup-recent", 1]);
   const refused = await place.run(server.endpoint, ["--copy-to", "bucket"]);
   assert.match(refused.stderr, /--copy-to must be https:\/\/HOST\/BUCKET\/PREFIX or the absolute path/);

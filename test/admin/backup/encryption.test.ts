@@ -35,18 +35,18 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   const ca = { ETCD_TRUSTED_CA_FILE: join(directory, "pki/ca.crt") };
 
   const plain = await createCopyCommand(t);
-  await (await BackupPlace.make(t)).made(server.endpoint, ["--copy-to", plain.program], ca);
+  await (await BackupPlace.make(t)).backUp(server.endpoint, ["--copy-to", plain.program], ca);
   assert.match((await readdir(plain.kept)).join(), /^etcd-[\w-]+\.db$/, "an unencrypted copy has no CA");
 
   // Several chunks of age.
   await put("secret 1".repeat(30_000));
-  await place.made(server.endpoint);
+  await place.backUp(server.endpoint);
   const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
   await put("secret 2");
   await recording.until(3);
   await recording.stop();
   const flags = ["--copy-to", program, "--encrypt-to", `${first.recipient},${second.recipient}`];
-  await place.made(server.endpoint, flags, ca);
+  await place.backUp(server.endpoint, flags, ca);
   const local = await place.names();
   const copies = await readdir(kept);
   const clusterFile = copies.find((name) => name.endsWith(".cluster.age"))!;

@@ -41,7 +41,7 @@ export class BackupPlace {
   }
 
   /** The path of the new backup. */
-  async made(
+  async backUp(
     endpoints: string,
     flags: readonly string[] = [],
     env: Readonly<Record<string, string>> = {},

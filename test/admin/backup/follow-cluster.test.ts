@@ -41,7 +41,7 @@ test("the other members are used while this machine's is down, and a recovery st
 
   const second = startRecording(t, where);
   await second.until(await m2.put("a", "2"));
-  assert.match(await place.made(m1.client), /-r3\.db$/);
+  assert.match(await place.backUp(m1.client), /-r3\.db$/);
   assert.doesNotMatch(second.stderrText, /new backup/);
   // With no backup yet, the members are those that the stopped member knew.
   const fresh = await BackupPlace.make(t);
@@ -113,10 +113,10 @@ test("an idle recorder is current, follows its member's settings, and is reporte
   const doctor = () => etcdctl("doctor", "--endpoints", moved, "--backup", place.path);
   assert.match(await doctor(), /fine +backups: changes are recorded up to revision 1/);
 
-  await place.made(moved);
+  await place.backUp(moved);
   await recording.stop();
   assert.match(await doctor(), /warning +backups: the recorder of changes for .* is not running/);
-  await place.made(moved);
+  await place.backUp(moved);
   assert.doesNotMatch(await doctor(), /record/);
   await assert.rejects(readFile(metricsFile), /ENOENT/);
 });
@@ -124,7 +124,7 @@ test("an idle recorder is current, follows its member's settings, and is reporte
 test("another cluster at the address of a former member is not backed up", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2");
   const [m1, m2] = machines as [ServiceHost, ServiceHost];
-  await place.made(m1.client);
+  await place.backUp(m1.client);
   for (const name of ["m1", "m2"]) await services.run("stop", name);
   for (const path of [m2.dataDir, `${m2.dataDir}.peers`]) await rm(path, { recursive: true, force: true });
   const settings = await readFile(m2.settingsFile, "utf8");

@@ -59,7 +59,7 @@ test("changes continue with the next backup, and are removed with the old one", 
   await recording.begun();
   await run("put", "a", "2");
   await recording.until(3);
-  const path = await place.made(server.endpoint, ["--keep=1"]);
+  const path = await place.backUp(server.endpoint, ["--keep=1"]);
   await run("put", "a", "3");
   while (!(await place.names()).some((name) => name.includes("-r3.") && name.endsWith(".changes"))) {
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -79,7 +79,7 @@ test("a compaction that was faster than the recorder is reported, and followed b
   const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const run = commandsFor(server.endpoint);
   await run("put", "a", "1");
-  await place.made(server.endpoint);
+  await place.backUp(server.endpoint);
   for (const value of ["2", "3", "4"]) await run("put", "a", value);
   await run("compaction", "5");
   const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });

@@ -58,14 +58,14 @@ class Writer {
         lease: random.below(4) === 0 ? this.#lease : 0n,
       });
     const kind = random.below(10);
-    if (kind < 6) return (await this.#client.ask(kv.Put, put())).header!.revision;
+    if (kind < 6) return (await this.#client.request(kv.Put, put())).header!.revision;
     if (kind < 8) {
       const range = DeleteRangeRequest.create({ key: key(), rangeEnd: Buffer.from("k/5") });
-      return (await this.#client.ask(kv.DeleteRange, range)).header!.revision;
+      return (await this.#client.request(kv.DeleteRange, range)).header!.revision;
     }
     const success = ["t/b", "t/a", "t/c"].map((name) => RequestOp.create({ requestPut: put(Buffer.from(name)) }));
     success.push(RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key: key() }) }));
-    return (await this.#client.ask(kv.Txn, TxnRequest.create({ success }))).header!.revision;
+    return (await this.#client.request(kv.Txn, TxnRequest.create({ success }))).header!.revision;
   }
 }
 
@@ -76,12 +76,12 @@ for (const kind of ["appliance", "upstream"] as const) {
     const { server } = await startOn(t, kind, join(dir, "member"));
     const client = new EtcdClient(server.endpoint);
     t.after(() => client.close());
-    const grant = (id: bigint) => client.ask(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 5_000n }));
+    const grant = (id: bigint) => client.request(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 5_000n }));
     await grant(7n);
     const random = new SeededRandom(21);
     const before = new Writer(client, random, 7n);
     for (let n = 0; n < 50; n++) await before.write();
-    await place.made(server.endpoint);
+    await place.backUp(server.endpoint);
     const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
     await grant(8n);
     const after = new Writer(client, random, 8n);
@@ -93,7 +93,7 @@ for (const kind of ["appliance", "upstream"] as const) {
     const hashes = new Map<number, number>();
     for (const at of [revision, revision - 60, revision - 61]) {
       const request = HashKVRequest.create({ revision: BigInt(at) });
-      hashes.set(at, (await client.ask(HashKV, request)).hash);
+      hashes.set(at, (await client.request(HashKV, request)).hash);
     }
     await recording.stop();
     for (const [at, hash] of hashes) {

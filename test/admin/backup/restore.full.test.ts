@@ -20,7 +20,7 @@ test("a second restore to the same point drops what was written since the first"
   const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
-  const backup = await place.made(m1.client);
+  const backup = await place.backUp(m1.client);
   const restoresTo = async (revision: number): Promise<string> => {
     const { exit, stdout, stderr } = await m1.restore(backup);
     assert.equal(exit, 0, stderr + stdout);
@@ -56,7 +56,7 @@ test("a cluster is restored to the same point again, but not by the retry of one
   const [m1, m2] = machines as [ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
-  const backup = await place.made(m1.client);
+  const backup = await place.backUp(m1.client);
   const alone = m1.restoring(backup);
   alone.endInput();
   await alone.until(/Waiting for a majority/);
@@ -81,10 +81,10 @@ test("a machine with other backups reports the revision that the first one was r
   const [m1, m2] = machines as [ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
-  await place.made(m1.client);
+  await place.backUp(m1.client);
   const later = await BackupPlace.make(t);
   await m1.put("a", "2");
-  await later.made(m1.client);
+  await later.backUp(m1.client);
   const early = await m2.restore("--directory", later.path, "--like", "m1");
   assert.match(early.stderr, /m1 has no restored data: restore it first/);
   const waiting = m1.restoring("--directory", place.path, "--latest");
@@ -107,9 +107,9 @@ test("members that are restored to different data at the same moment are reporte
   const { machines, place, services } = await startMachines(t, "m1", "m2");
   const [m1, m2] = machines as [ServiceHost, ServiceHost];
   await m1.put("a", "1");
-  const first = await place.made(m1.client);
+  const first = await place.backUp(m1.client);
   await m1.put("a", "2");
-  const second = await place.made(m2.client);
+  const second = await place.backUp(m2.client);
   // Each has looked at the other before any data are exchanged.
   const bothStop = Promise.withResolvers<undefined>();
   const stopping = new Set<string>();
@@ -138,7 +138,7 @@ test("a machine without backups restores from the copies", async (t) => {
   await writeFile(keep, script, { mode: 0o755 });
   await m1.put("a", "1");
   const { keys } = await m1.content();
-  await place.made(m1.client, ["--copy-to", keep]);
+  await place.backUp(m1.client, ["--copy-to", keep]);
   await m1.put("a", "2");
   // The settings of the backup service, beside those of the member.
   const settings = `ETCD_BACKUP_DIRECTORY=${directory}/backups\nETCD_BACKUP_COPY_TO=${keep}\n`;
@@ -154,7 +154,7 @@ test("a restore that is killed after any change can be run again", async (t) => 
   const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
-  await place.made(m1.client);
+  await place.backUp(m1.client);
   await m1.put("a", "2");
   const restore = ["--directory", place.path, "--latest"];
   const own = ["restore", "--file", m1.settingsFile, "--service", m1.name, "--yes"];
@@ -178,7 +178,7 @@ test("a member that does not start with the restored data gets its previous data
   const { machines, place, services } = await startMachines(t, "m1");
   const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
-  await place.made(m1.client);
+  await place.backUp(m1.client);
   await m1.put("a", "2");
   const before = await m1.content();
   let starts = 0;
@@ -236,7 +236,7 @@ test("without peer certificates, a member with users sends no data, and the back
     const args = [...command.split(" "), "--endpoints", m1.client, "--command-timeout=60s"];
     assert.equal(await runEtcdctl(args, fakeIo()), 0);
   }
-  await place.made(m1.client, ["--user=root:secret", "--dial-timeout=60s"]);
+  await place.backUp(m1.client, ["--user=root:secret", "--dial-timeout=60s"]);
   assert.equal((await m1.restore("--directory", place.path, "--latest", "--wait=1ms")).exit, 1);
   const like = (directory: string) => m2.restore("--directory", directory, "--like", "m1");
   const denied = /only to members with a peer certificate.*\n.* has no backup/;
@@ -249,7 +249,7 @@ test("--like is resumed after any change, and rejects a member that has run in t
   const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
   const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
   await m1.put("a", "1");
-  const backup = await place.made(m1.client);
+  const backup = await place.backUp(m1.client);
   for (const { exit, stderr } of await Promise.all([m1, m2].map((one) => one.restore(backup)))) {
     assert.equal(exit, 0, stderr);
   }

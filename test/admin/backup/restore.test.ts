@@ -11,7 +11,7 @@ test("a member is restored to its state just before a delete", async (t) => {
   const { machines, place } = await startMachines(t, "m1");
   const [m1] = machines as [ServiceHost];
   await m1.put("a", "1");
-  await place.made(m1.client);
+  await place.backUp(m1.client);
   const recording = startRecording(t, { directory: place.path, endpoint: m1.client });
   await recording.begun();
   await m1.put("a", "2");
@@ -53,7 +53,7 @@ test("three members that run the same command are one cluster", async (t) => {
   const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m2.content();
-  await place.made(m1.client);
+  await place.backUp(m1.client);
   await m3.put("a", "2");
   const results = await Promise.all(machines.map((machine) => machine.restore("--directory", place.path, "--latest")));
   for (const { exit, stderr, stdout } of results) assert.equal(exit, 0, stderr + stdout);
@@ -67,7 +67,7 @@ test("outdated settings do not decide the members, and the other machines need n
   const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
   await m1.put("a", "1");
   const { keys } = await m1.content();
-  await place.made(m1.client);
+  await place.backUp(m1.client);
   const recording = startRecording(t, { directory: place.path, endpoint: m1.client });
   await recording.begun();
   const settings = await Promise.all(machines.map(({ settingsFile }) => readFile(settingsFile, "utf8")));

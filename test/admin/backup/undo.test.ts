@@ -17,81 +17,81 @@ async function startServer(t: TestContext) {
     const exit = await runEtcdctl(args, io);
     return { exit, stdout: io.stdoutText, stderr: io.stderrText };
   };
-  const said = async (...args: readonly string[]): Promise<string> => {
+  const printed = async (...args: readonly string[]): Promise<string> => {
     const { exit, stdout, stderr } = await run(args);
     assert.equal(exit, 0, stderr);
     return stdout;
   };
-  return { server, run, said };
+  return { server, run, printed };
 }
 
 test("a deleted key is restored, and the undo can be undone", async (t) => {
-  const { run, said } = await startServer(t);
-  await said("put", "a", "1");
-  await said("put", "a", "2");
-  await said("del", "a");
+  const { run, printed } = await startServer(t);
+  await printed("put", "a", "1");
+  await printed("put", "a", "2");
+  await printed("del", "a");
   const refused = await run(["undo", "a"]);
   assert.match(refused.stderr, /--yes is required without a terminal/);
-  assert.equal(await said("get", "a"), "");
-  const dry = await said("undo", "a", "--dry-run");
+  assert.equal(await printed("get", "a"), "");
+  const dry = await printed("undo", "a", "--dry-run");
   assert.equal(
     dry,
     `As of revision 3, from the cluster's history:\n+ "a" "2"\nNothing was changed: this was a dry run.\n`,
   );
-  assert.match(await said("undo", "a", "--yes"), /1 key was reverted. To undo this: etcdctl undo a --revision 4\n$/);
-  assert.equal(await said("get", "a"), "a\n2\n");
-  await said("undo", "a", "--revision", "4", "--yes");
-  assert.equal(await said("get", "a"), "");
-  await said("undo", "a", "--revision=2", "--yes");
-  assert.equal(await said("get", "a"), "a\n1\n");
-  assert.match(await said("undo", "a", "--revision", "2", "--yes"), /^Nothing to undo/);
+  assert.match(await printed("undo", "a", "--yes"), /1 key was reverted. To undo this: etcdctl undo a --revision 4\n$/);
+  assert.equal(await printed("get", "a"), "a\n2\n");
+  await printed("undo", "a", "--revision", "4", "--yes");
+  assert.equal(await printed("get", "a"), "");
+  await printed("undo", "a", "--revision=2", "--yes");
+  assert.equal(await printed("get", "a"), "a\n1\n");
+  assert.match(await printed("undo", "a", "--revision", "2", "--yes"), /^Nothing to undo/);
 });
 
 test("a whole prefix is reverted: deleted, changed and added keys", async (t) => {
-  const { said } = await startServer(t);
+  const { printed } = await startServer(t);
   // More than fit into a transaction or an answer.
-  for (let n = 0; n < 3; n++) await said("put", `app/${n}`, "old");
-  await said("put", "other", "old");
-  const revision = /"revision":(\d+)/.exec(await said("get", "other", "-w", "json"))![1]!;
-  await said("del", "app/0");
-  await said("put", "app/1", "new");
-  await said("put", "app/9", "new");
-  await said("put", "other", "new");
-  const output = await said("undo", "--prefix", "app/", "--revision", revision, "--yes");
+  for (let n = 0; n < 3; n++) await printed("put", `app/${n}`, "old");
+  await printed("put", "other", "old");
+  const revision = /"revision":(\d+)/.exec(await printed("get", "other", "-w", "json"))![1]!;
+  await printed("del", "app/0");
+  await printed("put", "app/1", "new");
+  await printed("put", "app/9", "new");
+  await printed("put", "other", "new");
+  const output = await printed("undo", "--prefix", "app/", "--revision", revision, "--yes");
   assert.match(output, /\+ "app\/0" "old"\n~ "app\/1" "new" -> "old"\n- "app\/9" "new"\n3 keys were reverted/);
-  assert.equal(await said("get", "", "--prefix"), "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n");
+  assert.equal(await printed("get", "", "--prefix"), "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n");
 });
 
 test("a prefix without a revision is reverted to before its last delete", async (t) => {
-  const { run, said } = await startServer(t);
-  for (const key of ["app/1", "app/2", "app/3", "other"]) await said("put", key, "old");
+  const { run, printed } = await startServer(t);
+  for (const key of ["app/1", "app/2", "app/3", "other"]) await printed("put", key, "old");
   assert.match((await run(["undo", "--prefix", "app/", "--yes"])).stderr, /has no delete with the prefix "app\/"/);
-  await said("del", "app/1");
-  await said("compaction", "4");
-  await said("del", "--prefix", "app/");
-  await said("del", "other");
-  assert.match(await said("undo", "--prefix", "app/", "--yes"), /^As of revision 6,/);
-  assert.equal(await said("get", "", "--prefix"), "app/2\nold\napp/3\nold\n");
+  await printed("del", "app/1");
+  await printed("compaction", "4");
+  await printed("del", "--prefix", "app/");
+  await printed("del", "other");
+  assert.match(await printed("undo", "--prefix", "app/", "--yes"), /^As of revision 6,/);
+  assert.equal(await printed("get", "", "--prefix"), "app/2\nold\napp/3\nold\n");
 });
 
 test("what the cluster has compacted comes from the backups", async (t) => {
-  const { server, run, said } = await startServer(t);
+  const { server, run, printed } = await startServer(t);
   const place = await BackupPlace.make(t);
-  await said("put", "a", "1");
-  await place.made(server.endpoint);
+  await printed("put", "a", "1");
+  await place.backUp(server.endpoint);
   const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
   await recording.begun();
-  await said("put", "a", "2");
-  await said("put", "b", "2");
-  await said("del", "a");
+  await printed("put", "a", "2");
+  await printed("put", "b", "2");
+  await printed("del", "a");
   await recording.until(5);
   await recording.stop();
-  await said("compaction", "5");
+  await printed("compaction", "5");
   const { exit, stderr } = await run(["undo", "a", "--yes", "--revision=4"], {
     env: { ETCDCTL_ENDPOINTS: server.endpoint, ETCD_BACKUP_DIRECTORY: place.path },
   });
   assert.equal(exit, 0, stderr);
-  assert.equal(await said("get", "a"), "a\n2\n");
+  assert.equal(await printed("get", "a"), "a\n2\n");
   const none = await run(["undo", "a", "--yes", "--revision=1", "--directory", place.path]);
   assert.match(none.stderr, /revision 1 is before the oldest backup, of .* at revision 2/);
 });
@@ -110,29 +110,29 @@ function terminal(meanwhile: () => Promise<unknown>): CliIo["stdin"] {
 }
 
 test("a concurrent change is not overwritten", async (t) => {
-  const { server, said } = await startServer(t);
+  const { server, printed } = await startServer(t);
   const keys = Array.from({ length: 150 }, (_, n) => `k/${String(n).padStart(3, "0")}`);
-  for (const key of keys) await said("put", key, "old");
+  for (const key of keys) await printed("put", key, "old");
   const revision = String(1 + keys.length);
-  await said("del", "--prefix", "k/");
+  await printed("del", "--prefix", "k/");
   const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: server.endpoint } });
-  const stdin = terminal(() => said("put", "k/120", "new"));
+  const stdin = terminal(() => printed("put", "k/120", "new"));
   const args = ["undo", "--prefix", "k/", "--revision", revision];
   assert.equal(await runEtcdctl(args, { ...io, stdin }), 1);
   assert.match(io.stderrText, /"k\/120" changed concurrently, and 100 keys were reverted before that; run the/);
-  assert.equal(await said("get", "k/120"), "k/120\nnew\n");
-  assert.equal(await said("get", "k/121"), "");
+  assert.equal(await printed("get", "k/120"), "k/120\nnew\n");
+  assert.equal(await printed("get", "k/121"), "");
   // The next run does the rest.
-  assert.match(await said(...args, "--yes"), /50 keys were reverted/);
-  assert.equal(await said("get", "--prefix", "k/"), keys.map((key) => `${key}\nold\n`).join(""));
+  assert.match(await printed(...args, "--yes"), /50 keys were reverted/);
+  assert.equal(await printed("get", "--prefix", "k/"), keys.map((key) => `${key}\nold\n`).join(""));
 });
 
 test("JSON tells whether keys change, in a dry run, a real run and a repeat", async (t) => {
-  const { said } = await startServer(t);
-  await said("put", "a", "1");
-  await said("del", "a");
+  const { printed } = await startServer(t);
+  await printed("put", "a", "1");
+  await printed("del", "a");
   const undo = async (...flags: string[]) =>
-    JSON.parse(await said("undo", "a", "--revision=2", "-w", "json", ...flags));
+    JSON.parse(await printed("undo", "a", "--revision=2", "-w", "json", ...flags));
   const result = { changed: true, revision: 2, currentRevision: 3, keys: 1 };
   assert.deepEqual(await undo("--dry-run"), { ...result, dryRun: true });
   assert.deepEqual(await undo("--yes"), result);

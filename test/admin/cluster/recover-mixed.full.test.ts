@@ -42,7 +42,7 @@ async function halved(t: TestContext, late: "m1" | "m2") {
     assert.equal((await operator.run(...move)).exit, 0);
   }
   const [behind, ahead] = late === "m1" ? [m1, m2] : [m2, m1];
-  const put = (value: Buffer) => m3.client.ask(Put, PutRequest.create({ key: value.subarray(0, 4), value }));
+  const put = (value: Buffer) => m3.client.request(Put, PutRequest.create({ key: value.subarray(0, 4), value }));
   await put(Buffer.from("early"));
   behind.suspend();
   for (let writes = 0; writes < 24; writes++) await put(filling);

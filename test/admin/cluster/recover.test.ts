@@ -56,7 +56,7 @@ test("the most up-to-date survivor continues with all data, and the other one re
   // More than the buffers of its connections hold, which it would still read afterwards.
   const filling = Buffer.alloc(1_000_000, "x");
   for (let writes = 0; writes < 24; writes++) {
-    await m2.client.ask(Put, PutRequest.create({ key: Buffer.from("last"), value: filling }));
+    await m2.client.request(Put, PutRequest.create({ key: Buffer.from("last"), value: filling }));
   }
   assert.equal((await operator.run("--endpoints", m2.endpoint, "put", "last", "1")).exit, 0);
   // Its lease would expire at some time during this test.
@@ -142,7 +142,7 @@ test("the recovery that a waiting member names works, although a lost member has
   await m2.stop();
   const { Alarm } = services["etcdserverpb.Maintenance"];
   await put(m1, ["later", "1"]);
-  await m1.client.ask(
+  await m1.client.request(
     Alarm,
     AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId: m3.id, alarm: AlarmType.CORRUPT }),
   );

@@ -65,8 +65,8 @@ test("etcdctl: check datascale runs to completion, and leaves nothing behind", a
     const results = await onBoth(pair, (server) => checkedBy(tool, server, args));
     for (const [kind, { stdout, stderr, exit }] of Object.entries(results)) {
       t.diagnostic(`${tool} on ${kind}: ${stdout.trimEnd().split("\n").at(-1)}`);
-      const wanted = { said: datascaleResult, stderr: "", exit: 0 };
-      assert.deepEqual({ said: datascaleOutput(stdout), stderr, exit }, wanted, `${tool} on ${kind}`);
+      const wanted = { output: datascaleResult, stderr: "", exit: 0 };
+      assert.deepEqual({ output: datascaleOutput(stdout), stderr, exit }, wanted, `${tool} on ${kind}`);
     }
     const left = await onBoth(pair, ({ endpoint }) =>
       etcdctlOf.appliance(["get", "", "--prefix", "--keys-only", `--endpoints=${endpoint}`], {}),

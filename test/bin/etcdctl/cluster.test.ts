@@ -35,8 +35,8 @@ class Talk {
     const endpoints = asked.map(({ endpoint }) => endpoint).join(",");
     const env = { ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: endpoints };
     const { stdout, stderr, exit } = await etcdctlOf[this.#tool](words, { env });
-    const said = this.#masked(stderr === "" ? stdout : `${stdout}-- stderr\n${stderr}`);
-    this.#lines.push(`$ etcdctl ${command}\n${said}exit ${exit}\n`);
+    const output = this.#masked(stderr === "" ? stdout : `${stdout}-- stderr\n${stderr}`);
+    this.#lines.push(`$ etcdctl ${command}\n${output}exit ${exit}\n`);
   }
 
   #masked(text: string): string {
@@ -78,16 +78,16 @@ test("both etcdctl move the leader of both kinds of clusters", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const tools = ["upstream", "appliance"] as const;
-  const said = async (kind: ServerKind) =>
+  const output = async (kind: ServerKind) =>
     Cluster.with(threeOf(kind), async (cluster) => {
       const transcripts: string[] = [];
       for (const tool of tools) transcripts.push(await handOver(cluster, tool));
       return transcripts;
     });
-  const [byUpstream, byOurs] = await said("upstream");
+  const [byUpstream, byOurs] = await output("upstream");
   assert.match(byUpstream!, /\nLeadership transferred from <m1> to <m2>\nexit 0\n/);
   assert.equal(byOurs, byUpstream, "the appliance's etcdctl on upstream members");
-  const appliance = await said("appliance");
+  const appliance = await output("appliance");
   assert.deepEqual(appliance, [byUpstream, byUpstream], "both etcdctl on members of the appliance");
 });
 
@@ -174,16 +174,17 @@ exit 0
 `;
 
 test("the appliance's etcdctl enables and cancels a downgrade", async () => {
-  const said = await Cluster.with(threeOf("appliance"), (cluster) =>
+  const output = await Cluster.with(threeOf("appliance"), (cluster) =>
     makeRoom(cluster, { tool: "appliance", minor: applianceMinor }),
   );
-  assert.equal(said, madeRoom);
+  assert.equal(output, madeRoom);
 });
 
 // Upstream etcd 3.4 has no downgrades, and 3.5 never responds to the request.
 test("both etcdctl enable a downgrade of upstream members of 3.6", async (t) => {
   if (!requireUpstreamMinor(t, { min: 6 })) return;
   const minor = upstreamMinor();
-  const said = (tool: ServerKind) => Cluster.with(threeOf("upstream"), (cluster) => makeRoom(cluster, { tool, minor }));
-  assert.equal(await said("appliance"), await said("upstream"));
+  const output = (tool: ServerKind) =>
+    Cluster.with(threeOf("upstream"), (cluster) => makeRoom(cluster, { tool, minor }));
+  assert.equal(await output("appliance"), await output("upstream"));
 });

@@ -50,8 +50,8 @@ export class InteractiveSession {
   }
 
   /** Interrupts a started command after this output, and records all of it. */
-  async noteAfter(commandLine: string, conversation: Conversation, said: RegExp): Promise<void> {
-    await conversation.until(said);
+  async noteAfter(commandLine: string, conversation: Conversation, output: RegExp): Promise<void> {
+    await conversation.until(output);
     conversation.kill("SIGINT");
     await this.note(commandLine, conversation);
   }

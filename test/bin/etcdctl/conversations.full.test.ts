@@ -29,8 +29,8 @@ conversation("watch shows the history of a key, a range and a prefix in every fo
     const last = seesOnlyA ? "end-of-a" : "end-of-b";
     const hex = [...last].map((c) => `\\\\x${c.charCodeAt(0).toString(16)}`).join("");
     const base64 = Buffer.from(last).toString("base64");
-    const said = watch.endsWith("--hex") ? hex : json ? base64 : last;
-    await talk.noteAfter(watch, talk.start(watch), new RegExp(said));
+    const output = watch.endsWith("--hex") ? hex : json ? base64 : last;
+    await talk.noteAfter(watch, talk.start(watch), new RegExp(output));
   }
 });
 

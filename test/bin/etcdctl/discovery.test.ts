@@ -112,10 +112,10 @@ async function transcript(tool: ServerKind, place: Place): Promise<string> {
     const { stdout, stderr, exit } = await runCommand(first!, [...rest, ...words], {
       env: { ETCDCTL_API: "3", ...env },
     });
-    const said = maskOutput(command, stderr === "" ? stdout : `${stdout}-- stderr\n${stderr}`)
+    const output = maskOutput(command, stderr === "" ? stdout : `${stdout}-- stderr\n${stderr}`)
       .replaceAll(String(portOf(plain)), "<plain>")
       .replaceAll(String(portOf(secure)), "<secure>");
-    parts.push(`$ etcdctl ${command}\n${said}exit ${exit}\n`);
+    parts.push(`$ etcdctl ${command}\n${output}exit ${exit}\n`);
   }
   return asNewer(parts.join(""));
 }

@@ -60,16 +60,16 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
     const unknown = await diagnose(cluster.endpoints, []);
     assert.deepEqual(faults(unknown), [noBackup]);
     assert.equal(unknown.exit, 0);
-    const said = unknown.findings.map(({ text }) => text);
+    const output = unknown.findings.map(({ text }) => text);
     for (const text of [
       "the cluster has a quorum, and all queried members follow the same leader",
       "3 voting members tolerate 1 failure",
       "no alarm is raised",
       "clocks agree, to the second",
     ]) {
-      assert.ok(said.includes(text), text);
+      assert.ok(output.includes(text), text);
     }
-    assert.equal(said.filter((text) => text.startsWith("WAL fsync p99 is")).length, 3);
+    assert.equal(output.filter((text) => text.startsWith("WAL fsync p99 is")).length, 3);
 
     const none = await diagnose(cluster.endpoints, [`--backup=${directory}`]);
     assert.deepEqual(faults(none), [`problem backups: there is no snapshot file at ${directory}`]);

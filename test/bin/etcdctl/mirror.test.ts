@@ -46,15 +46,15 @@ function startMirror(t: TestContext, tool: ServerKind, words: readonly string[])
 }
 
 const put = (client: EtcdClient, key: string, value: string | Buffer) =>
-  client.ask(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
+  client.request(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
 
 const remove = (client: EtcdClient, key: string) =>
-  client.ask(DeleteRange, DeleteRangeRequest.create({ key: Buffer.from(key) }));
+  client.request(DeleteRange, DeleteRangeRequest.create({ key: Buffer.from(key) }));
 
 /** All keys and values, or those with a prefix, which is removed. */
 async function pairsOf(client: EtcdClient, prefix = ""): Promise<Readonly<Record<string, string>>> {
   const request = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
-  const { kvs } = await client.ask(Range, RangeRequest.create(request), { withinMs: 60_000 });
+  const { kvs } = await client.request(Range, RangeRequest.create(request), { withinMs: 60_000 });
   const pairs = kvs.map(({ key, value }) => [key.toString(), value.toString("latin1")] as const);
   return Object.fromEntries(
     pairs.filter(([key]) => key.startsWith(prefix)).map(([key, v]) => [key.slice(prefix.length), v]),
@@ -105,7 +105,7 @@ for (const { flags, from, to } of byTier({ gate: mappings.slice(2, 3), full: [..
         { requestDeleteRange: DeleteRangeRequest.create({ key: Buffer.from("a/2") }) },
       ];
       const success = both.map((op) => RequestOp.create(op));
-      await source.client.ask(Txn, TxnRequest.create({ success }));
+      await source.client.request(Txn, TxnRequest.create({ success }));
       await put(source.client, "a/last", "");
       await seen(destination.client, `${to}${"a/last".slice(from.length)}`);
       const { stdout } = await interrupt(mirror);
@@ -169,7 +169,7 @@ test("many keys arrive, also those written meanwhile", async (t) => {
       const key = Buffer.from(`bulk/${String(at + n).padStart(7, "0")}`);
       return RequestOp.create({ requestPut: PutRequest.create({ key, value: random.bytes(60) }) });
     });
-    await source.client.ask(Txn, TxnRequest.create({ success }));
+    await source.client.request(Txn, TxnRequest.create({ success }));
   }
   const words = ["--endpoints", source.endpoint, "make-mirror", destination.endpoint];
   const mirror = startMirror(t, "appliance", words);
@@ -198,14 +198,14 @@ test("a mirror continues with --rev, and reports if that revision is compacted",
   await put(source.client, "b", "2");
   await remove(source.client, "a");
   // The compacted history is not needed: the deletion is at the revision itself.
-  await source.client.ask(Compact, CompactionRequest.create({ revision: 3n }));
+  await source.client.request(Compact, CompactionRequest.create({ revision: 3n }));
   const second = startMirror(t, "appliance", [...words, `--rev=${next}`, destination.endpoint]);
   await put(source.client, "c", "3");
   await seen(destination.client, "c");
   await interrupt(second);
   assert.deepEqual(await pairsOf(destination.client), { b: "2", c: "3" });
 
-  await source.client.ask(Compact, CompactionRequest.create({ revision: 5n }));
+  await source.client.request(Compact, CompactionRequest.create({ revision: 5n }));
   const tools = upstreamMinor() < 6 ? (["appliance"] as const) : kinds;
   const results: string[] = [];
   for (const tool of tools) {
@@ -239,7 +239,7 @@ test("after a broken connection, the source is watched from where it was", async
     const { header } = await put(source.client, "compacted up to here", "");
     await seen(destination.client, `k${n}`);
     const revision = BigInt(header!.revision - 1);
-    await source.client.ask(Compact, CompactionRequest.create({ revision }));
+    await source.client.request(Compact, CompactionRequest.create({ revision }));
   }
   await put(source.client, "last", "");
   await seen(destination.client, "last");

@@ -10,7 +10,7 @@ interface ToldScenario extends Scenario {
   /** The first minor version with the flag. */
   readonly since: 5 | 6;
   /** Output of 3.6.16 without its logs; and of 3.5.35, if it has the flag. */
-  readonly told: string;
+  readonly message: string;
 }
 
 /** After these, the store's revision is 5. */
@@ -34,7 +34,7 @@ const scenarios: readonly ToldScenario[] = [
       "! del --range",
       "! del a b c --range",
     ],
-    told: `${fourPutsTold}$ etcdctl del a c --range
+    message: `${fourPutsTold}$ etcdctl del a c --range
 2
 exit 0
 $ etcdctl get '' --prefix --keys-only
@@ -82,7 +82,7 @@ exit 128
       "member list --consistency=s",
       "! member list --consistency=l x --write-out=nonsense",
     ],
-    told: `$ etcdctl member list --consistency=l
+    message: `$ etcdctl member list --consistency=l
 8e9e05c52164694d, started, default, http://localhost:2380, http://localhost:2379, false
 exit 0
 $ etcdctl member list --consistency=s
@@ -108,7 +108,7 @@ exit 4
       "! get '' --prefix --min-mod-rev=5 --max-mod-rev=4",
       { run: "txn", stdin: '\nget "" --prefix --min-mod-rev=5\n\n\n' },
     ],
-    told: `${fourPutsTold}$ etcdctl get '' --prefix --min-mod-rev=4
+    message: `${fourPutsTold}$ etcdctl get '' --prefix --min-mod-rev=4
 a
 3
 c
@@ -163,7 +163,7 @@ exit 0
       "! lock a --max-recv-bytes=20 --max-request-bytes=21",
       "get a --max-recv-bytes=-20 --max-request-bytes=21 --print-value-only",
     ],
-    told: `$ etcdctl put a 0123456789012345 --max-request-bytes=20
+    message: `$ etcdctl put a 0123456789012345 --max-request-bytes=20
 -- stderr
 Error: rpc error: code = ResourceExhausted desc = trying to send message larger than max (21 vs. 20)
 exit 1
@@ -225,17 +225,17 @@ for (const scenario of scenarios) {
     if (requireUpstream(t, "etcd") === undefined) return;
     assert.equal(
       await transcript("appliance", "appliance", scenario),
-      scenario.told,
+      scenario.message,
       "the appliance's etcdctl on the appliance",
     );
     assert.equal(
       await transcript("appliance", "upstream", scenario),
-      scenario.told,
+      scenario.message,
       "the appliance's etcdctl on upstream etcd",
     );
     await t.test("as upstream", async (t) => {
       if (!requireUpstreamMinor(t, { min: scenario.since })) return;
-      assert.equal(await transcript("upstream", "upstream", scenario), scenario.told, "upstream");
+      assert.equal(await transcript("upstream", "upstream", scenario), scenario.message, "upstream");
     });
   });
 }

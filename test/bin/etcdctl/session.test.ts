@@ -11,8 +11,8 @@ for (const id of ["1ecda9f0c046dbcd", "ecda9f0c046dbcd", "cda9f0c046dbcd"]) {
       const stdout = `Member ${id.padStart(16)} ${words[1] === "add" ? "added to" : "removed from"} cluster 1\n`;
       return { stdout, stderr: "", exit: 0 };
     });
-    const said = [await session.run("member add x"), await session.run("member remove $member1")];
-    assert.deepEqual(said, [
+    const output = [await session.run("member add x"), await session.run("member remove $member1")];
+    assert.deepEqual(output, [
       "$ etcdctl member add x\nMember <$member1> added to cluster 1\nexit 0\n",
       "$ etcdctl member remove $member1\nMember <$member1> removed from cluster 1\nexit 0\n",
     ]);

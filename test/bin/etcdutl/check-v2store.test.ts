@@ -83,18 +83,18 @@ for (const written of cases) {
     if (!requireUpstreamMinor(t, { max: 5 })) return;
     const dataDir = await dataWith(t, written);
     const files = await readdir(dataDir, { recursive: true });
-    const said = await etcdutl("check", "v2store", "--data-dir", dataDir);
+    const output = await etcdutl("check", "v2store", "--data-dir", dataDir);
     const expected =
       written.found === undefined
         ? { exit: 0, stdout: nothing, stderr: "" }
         : { exit: 1, stdout: "", stderr: `Error: ${written.found}\n` };
-    assert.deepEqual(said, expected);
+    assert.deepEqual(output, expected);
     assert.deepEqual(await readdir(dataDir, { recursive: true }), files, "it is only read");
     await t.test("as upstream", async (t) => {
       if (!requireUpstreamMinor(t, { min: 5 })) return;
       const upstream = await runCommand(upstreamTool, ["check", "v2store", "--data-dir", dataDir]);
-      assert.deepEqual([upstream.exit, upstream.stdout], [said.exit, said.stdout]);
-      if (written.found !== undefined) assert.ok(upstream.stderr.endsWith(said.stderr));
+      assert.deepEqual([upstream.exit, upstream.stdout], [output.exit, output.stdout]);
+      if (written.found !== undefined) assert.ok(upstream.stderr.endsWith(output.stderr));
     });
   });
 }

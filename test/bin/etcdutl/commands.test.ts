@@ -90,14 +90,14 @@ test("the restore of a cluster prints a command for every member, with a new tok
   const scripts = join(path, "..", "scripts");
   const cluster = "m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380";
   const args = ["cluster", "restore", path, "--initial-cluster", cluster];
-  const said = await etcdutlOutput(...args, "--data-dir", "/srv/it's etcd", "--script-dir", scripts);
+  const output = await etcdutlOutput(...args, "--data-dir", "/srv/it's etcd", "--script-dir", scripts);
   const { hash } = JSON.parse(await etcdutlOutput("snapshot", "status", path, "-w", "json"));
   for (const n of [1, 2]) {
     const words =
       `--name m${n} --initial-cluster ${cluster} --initial-cluster-token restored-${hash.toString(16)} ` +
       `--initial-advertise-peer-urls http://10.0.0.${n}:2380 --data-dir '/srv/it'\\''s etcd'`;
     const line = `etcdutl snapshot restore ${path} ${words}`;
-    assert.ok(said.includes(`\n${line}\n`), said);
+    assert.ok(output.includes(`\n${line}\n`), output);
     const script = await readFile(join(scripts, `restore-m${n}.sh`), "utf8");
     assert.ok(script.includes(`\n${line}\n`), script);
   }
@@ -111,7 +111,7 @@ test("the restore of a cluster prints a command for every member, with a new tok
 });
 
 test("commands that have no use here explain why", async () => {
-  const refused: readonly (readonly [words: string, exit: number, said: RegExp])[] = [
+  const refused: readonly (readonly [words: string, exit: number, output: RegExp])[] = [
     ["backup --data-dir d --backup-dir b", 1, /to import the v2 and v3 keys/],
     ["snapshot save f", 128, /^Error: In order to download snapshot use: `etcdctl snapshot save ...`\n$/],
     ["migrate --data-dir d --target-version 3.6", 1, /etcdutl export --target-version X\.Y/],
@@ -121,10 +121,10 @@ test("commands that have no use here explain why", async () => {
     ["migrate --data-dir d --target-version 3.x", 128, /^Error: failed to parse target version: /],
     ["migrate --data-dir d --target-version 3.4", 128, /^Error: target version "3.4" not supported. Minimal "3.5"\n$/],
   ];
-  for (const [words, exit, said] of refused) {
+  for (const [words, exit, output] of refused) {
     const result = await etcdutl(...words.split(" "));
     assert.deepEqual([result.exit, result.stdout], [exit, ""], words);
-    assert.match(result.stderr, said);
+    assert.match(result.stderr, output);
   }
 });
 
@@ -160,8 +160,8 @@ test("there are completions for four shells, a version and help", async () => {
   }
   for (const words of [[], ["tcsh"], ["bash", "zsh"]]) {
     const { exit, stderr } = await etcdutl("completion", ...words);
-    const said = words[0] === "tcsh" ? 'invalid argument "tcsh" for' : "accepts 1 arg(s), received";
-    assert.deepEqual([exit, stderr.startsWith(`Error: ${said}`)], [1, true], stderr);
+    const output = words[0] === "tcsh" ? 'invalid argument "tcsh" for' : "accepts 1 arg(s), received";
+    assert.deepEqual([exit, stderr.startsWith(`Error: ${output}`)], [1, true], stderr);
   }
   const version = /^etcdutl version: 3\.\d+\.\d+\nAPI version: 3\.\d+\nAppliance Version: \S+\nGit SHA: \S+\n$/;
   for (const form of ["simple", "json"]) assert.match(await etcdutlOutput("version", "-w", form), version);

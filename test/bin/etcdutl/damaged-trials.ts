@@ -30,12 +30,12 @@ async function upstreamStore(t: TestContext) {
   const member = join(dir, "member");
   const server = await TestServer.start("upstream", ["--data-dir", member]);
   const client = new EtcdClient(server.endpoint);
-  await client.ask(LeaseGrant, LeaseGrantRequest.create({ id: 7n, ttl: 6_000n }));
+  await client.request(LeaseGrant, LeaseGrantRequest.create({ id: 7n, ttl: 6_000n }));
   for (let n = 0; n < 400; n++) {
     const key = Buffer.from(`key ${n % 60}`);
     const value = Buffer.alloc(n % 100 === 0 ? 20_000 : 10 + (n % 200), n);
-    await client.ask(Put, PutRequest.create({ key, value, lease: n % 3 === 0 ? 7n : 0n }));
-    if (n % 20 === 0) await client.ask(DeleteRange, DeleteRangeRequest.create({ key }));
+    await client.request(Put, PutRequest.create({ key, value, lease: n % 3 === 0 ? 7n : 0n }));
+    if (n % 20 === 0) await client.request(DeleteRange, DeleteRangeRequest.create({ key }));
   }
   client.close();
   await server.kill();

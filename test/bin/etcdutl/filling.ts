@@ -44,35 +44,35 @@ export class Filler {
     { keys, leases }: { readonly keys: number; readonly leases: readonly bigint[] },
   ): Promise<void> {
     for (const id of leases) {
-      await this.#client.ask(lease.LeaseGrant, LeaseGrantRequest.create({ id, ttl: 6_000n }));
+      await this.#client.request(lease.LeaseGrant, LeaseGrantRequest.create({ id, ttl: 6_000n }));
     }
     for (let at = 0; at < keys; at += putsPerTxn) {
       const success = Array.from({ length: Math.min(putsPerTxn, keys - at) }, (_, n) =>
         RequestOp.create({ requestPut: put(`bulk/${at + n}`, random.bytes(100)) }),
       );
-      await this.#client.ask(kv.Txn, TxnRequest.create({ success }));
+      await this.#client.request(kv.Txn, TxnRequest.create({ success }));
     }
     for (let n = 0; n < 300; n++) await this.#step(random, leases);
-    await this.#client.ask(kv.Put, put("large", random.bytes(largestValueBytes)));
+    await this.#client.request(kv.Put, put("large", random.bytes(largestValueBytes)));
     const revision = BigInt((await this.hash()).revision - 100);
-    await this.#client.ask(kv.Compact, CompactionRequest.create({ revision, physical: true }));
+    await this.#client.request(kv.Compact, CompactionRequest.create({ revision, physical: true }));
     for (let n = 0; n < 50; n++) await this.#step(random, leases);
   }
 
   async #step(random: SeededRandom, leases: readonly bigint[]): Promise<void> {
     const key = `key ${random.below(40)}`;
     if (random.below(5) === 0) {
-      await this.#client.ask(kv.DeleteRange, DeleteRangeRequest.create({ key: Buffer.from(key) }));
+      await this.#client.request(kv.DeleteRange, DeleteRangeRequest.create({ key: Buffer.from(key) }));
       return;
     }
     const value = random.bytes(random.below(20) === 0 ? 50_000 : 100);
-    await this.#client.ask(kv.Put, put(key, value, leases[random.below(2 * leases.length)]));
+    await this.#client.request(kv.Put, put(key, value, leases[random.below(2 * leases.length)]));
   }
 
   /** HashKV of the newest revision. */
   async hash(): Promise<FoundHash> {
     const { HashKV } = services["etcdserverpb.Maintenance"];
-    const response = await this.#client.ask(HashKV, HashKVRequest.create({}));
+    const response = await this.#client.request(HashKV, HashKVRequest.create({}));
     assert.ok(response.header !== undefined);
     return {
       hash: response.hash,
@@ -83,13 +83,13 @@ export class Filler {
 
   /** IDs, in order. */
   async leases(): Promise<readonly string[]> {
-    const { leases } = await this.#client.ask(lease.LeaseLeases, LeaseLeasesRequest.create({}));
+    const { leases } = await this.#client.request(lease.LeaseLeases, LeaseLeasesRequest.create({}));
     return leases.map(({ id }) => `${id}`).sort();
   }
 
   async members(): Promise<readonly etcdserverpb.Member[]> {
     const { MemberList } = services["etcdserverpb.Cluster"];
-    return (await this.#client.ask(MemberList, MemberListRequest.create({}))).members;
+    return (await this.#client.request(MemberList, MemberListRequest.create({}))).members;
   }
 
   close(): void {

@@ -41,13 +41,13 @@ test("a cluster whose members were all killed at once is imported with everythin
     await eventually("the members name one leader", () => agreedLeader(appliance));
     for (const { endpoint } of appliance) await writers.check(endpoint);
     const all = RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0), limit: 1n });
-    const { header } = await appliance[0]!.client.ask(Range, all);
+    const { header } = await appliance[0]!.client.request(Range, all);
     const revision = BigInt(header!.revision);
     const hashes: number[] = [];
     for (const { client } of appliance) {
       // A linearizable read: the member has then applied what the others have.
-      await client.ask(Range, all);
-      hashes.push((await client.ask(HashKV, HashKVRequest.create({ revision }))).hash);
+      await client.request(Range, all);
+      hashes.push((await client.request(HashKV, HashKVRequest.create({ revision }))).hash);
     }
     assert.equal(new Set(hashes).size, 1, `${hashes}`);
     await Promise.all(appliance.map((member) => member.stop()));

@@ -39,7 +39,7 @@ async function factsOf(t: TestContext, kind: "upstream" | "appliance", dir: stri
   const { server, client } = await startOn(t, kind, dir);
   const plain = new EtcdClient(server.endpoint);
   const list = AlarmRequest.create({ action: AlarmAction.GET });
-  const { alarms } = await plain.ask(Alarm, list);
+  const { alarms } = await plain.request(Alarm, list);
   plain.close();
   const facts = { hash: await client.hash(), leases: await client.leases(), members: await client.members(), alarms };
   return { server, facts };
@@ -66,23 +66,23 @@ for (const { what, flags } of ways) {
     const server = await TestServer.start("upstream", ["--data-dir", theirs!, ...flags]);
     t.after(() => server.stop());
     await withClient(server.endpoint, async (client) => {
-      await client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n }));
+      await client.request(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n }));
       const peerUrls = ["http://127.0.0.1:1"];
-      await client.ask(MemberAdd, MemberAddRequest.create({ peerUrls, isLearner: true }));
+      await client.request(MemberAdd, MemberAddRequest.create({ peerUrls, isLearner: true }));
     });
     const writers = await startWriters(t, [server.endpoint]);
     await withClient(server.endpoint, async (client) => {
       const alarm = { action: AlarmAction.ACTIVATE, memberId: 1n, alarm: AlarmType.NOSPACE };
-      await client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease + 1n, ttl: 6_000n }));
-      await client.ask(Alarm, AlarmRequest.create(alarm));
+      await client.request(LeaseGrant, LeaseGrantRequest.create({ id: lease + 1n, ttl: 6_000n }));
+      await client.request(Alarm, AlarmRequest.create(alarm));
     });
     await server.kill();
     await writers.ended;
     await cp(theirs!, reference!, { recursive: true });
-    const said = await etcdutlOutput("import", theirs!, "--data-dir", imported!);
-    const [storeIndex, logIndex] = [...said.matchAll(/up to index (\d+)/g)].map((m) => Number(m[1]));
+    const output = await etcdutlOutput("import", theirs!, "--data-dir", imported!);
+    const [storeIndex, logIndex] = [...output.matchAll(/up to index (\d+)/g)].map((m) => Number(m[1]));
     t.diagnostic(`the store ended at index ${storeIndex}, the log at ${logIndex}`);
-    if (flags.length > 0) assert.ok(storeIndex! + writesBeforeKill < logIndex!, said);
+    if (flags.length > 0) assert.ok(storeIndex! + writesBeforeKill < logIndex!, output);
     const upstream = await factsOf(t, "upstream", reference!);
     await upstream.server.stop();
     const appliance = await factsOf(t, "appliance", imported!);
@@ -107,11 +107,11 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
   let kept = 0n;
   await withClient(first.server.endpoint, async (client) => {
     const add = (peerUrl: string) =>
-      client.ask(MemberAdd, MemberAddRequest.create({ peerUrls: [peerUrl], isLearner: true }));
-    for (let n = 0; n < 12; n++) await client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
+      client.request(MemberAdd, MemberAddRequest.create({ peerUrls: [peerUrl], isLearner: true }));
+    for (let n = 0; n < 12; n++) await client.request(Put, PutRequest.create({ key: Buffer.from("k") }));
     const { member } = await add("http://127.0.0.1:1");
     await waitForPreviousChange(client);
-    await client.ask(MemberRemove, MemberRemoveRequest.create({ id: member!.id }));
+    await client.request(MemberRemove, MemberRemoveRequest.create({ id: member!.id }));
     await waitForPreviousChange(client);
     kept = (await add("http://127.0.0.1:2")).member!.id;
   });
@@ -133,18 +133,18 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
   const server = await TestServer.start("appliance", ["--data-dir", own!]);
   t.after(() => server.stop());
   await withClient(server.endpoint, (client) =>
-    client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n })),
+    client.request(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n })),
   );
   const writers = await startWriters(t, [server.endpoint]);
   await server.kill();
   await writers.ended;
   const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
-  const said = await etcdutlOutput("export", own!, "--data-dir", exported!, ...target);
-  t.diagnostic(said);
+  const output = await etcdutlOutput("export", own!, "--data-dir", exported!, ...target);
+  t.diagnostic(output);
   const upstream = await factsOf(t, "upstream", exported!);
   const appliance = await factsOf(t, "appliance", own!);
   assert.deepEqual(upstream.facts.hash, appliance.facts.hash);
-  assert.deepEqual(upstream.facts.leases.toSorted(), appliance.facts.leases.toSorted());
+  assert.deepEqual(upstream.facts.leases, appliance.facts.leases);
   assert.ok(upstream.facts.leases.includes(`${lease}`));
   await writers.check(upstream.server.endpoint);
 });
@@ -157,13 +157,13 @@ test("a change of users that is only in the log is applied by either program", a
   t.after(() => server.stop());
   const { AuthEnable, Authenticate, UserAdd, UserGrantRole } = services["etcdserverpb.Auth"];
   await withClient(server.endpoint, async (client) => {
-    await client.ask(UserAdd, AuthUserAddRequest.create({ name: "root", password: "secret" }));
-    await client.ask(UserGrantRole, AuthUserGrantRoleRequest.create({ user: "root", role: "root" }));
-    await client.ask(AuthEnable, AuthEnableRequest.create());
+    await client.request(UserAdd, AuthUserAddRequest.create({ name: "root", password: "secret" }));
+    await client.request(UserGrantRole, AuthUserGrantRoleRequest.create({ user: "root", role: "root" }));
+    await client.request(AuthEnable, AuthEnableRequest.create());
   });
   await server.kill();
   await etcdutlOutput("import", theirs, "--data-dir", appliance);
   const { endpoint } = (await startOn(t, "appliance", appliance)).server;
   const request = AuthenticateRequest.create({ name: "root", password: "secret" });
-  await withClient(endpoint, (client) => client.ask(Authenticate, request));
+  await withClient(endpoint, (client) => client.request(Authenticate, request));
 });

@@ -32,8 +32,8 @@ test("the store that came with a snapshot is imported if the member's own ends b
   await cp(join(old!, "member", "snap", "db"), join(snap, "db"));
   await cp(crashed!, reference!, { recursive: true });
 
-  const said = await etcdutlOutput("import", crashed!, "--data-dir", imported!);
-  assert.match(said, new RegExp(`hash ${hash.hash}, .* up to index ${Number(`0x${index}`)}$`, "m"));
+  const output = await etcdutlOutput("import", crashed!, "--data-dir", imported!);
+  assert.match(output, new RegExp(`hash ${hash.hash}, .* up to index ${Number(`0x${index}`)}$`, "m"));
   const { client } = await startOn(t, "appliance", imported!);
   assert.deepEqual(await client.hash(), hash);
   assert.deepEqual(await client.leases(), ["7", "8"]);

@@ -41,10 +41,10 @@ async function upstreamStore(t: TestContext): Promise<Fixture | undefined> {
 /** Output of upstream etcd 3.5. Since 3.6 it counts keys differently, and adds a version. */
 async function assertSameStatus(path: string): Promise<void> {
   for (const form of forms) {
-    const said = await etcdutlOutput("snapshot", "status", path, "-w", form);
+    const output = await etcdutlOutput("snapshot", "status", path, "-w", form);
     const upstream = await upstreamTool("status", path, "-w", form);
-    if (upstreamMinor() < 6) assert.equal(said, upstream);
-    else assert.equal(said.split(/[,:|]/)[1], upstream.split(/[,:|]/)[1]);
+    if (upstreamMinor() < 6) assert.equal(output, upstream);
+    else assert.equal(output.split(/[,:|]/)[1], upstream.split(/[,:|]/)[1]);
   }
 }
 
@@ -172,7 +172,7 @@ test("a file that is damaged, truncated, missing or without its checksum is reje
 test("a compressed snapshot, or another type of file, is rejected as such", async (t) => {
   const dir = await temporaryDirectory(t);
   const snapshot = Buffer.alloc(8_192, "pages");
-  const files: readonly (readonly [content: Buffer | string, said: RegExp])[] = [
+  const files: readonly (readonly [content: Buffer | string, output: RegExp])[] = [
     [gzipSync(snapshot), /this is a gzip file: unpack it first/],
     [zstdCompressSync(snapshot), /this is a zstd file: unpack it first/],
     [Buffer.from("504b03041400", "hex"), /this is a zip file: unpack it first/],
@@ -181,12 +181,12 @@ test("a compressed snapshot, or another type of file, is rejected as such", asyn
     ["", /the file is empty: use another copy/],
     ["Error: context deadline exceeded\n", /a text file that begins with "Error: context deadline/],
   ];
-  for (const [n, [content, said]] of files.entries()) {
+  for (const [n, [content, output]] of files.entries()) {
     const file = join(dir, `${n}`);
     await writeFile(file, content);
     const { exit, stderr } = await etcdutl("snapshot", "restore", file, "--data-dir", `${file}.d`);
     assert.equal(exit, 1);
-    assert.match(stderr, said);
+    assert.match(stderr, output);
   }
 });
 

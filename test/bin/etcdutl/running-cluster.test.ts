@@ -38,22 +38,22 @@ test("a running cluster with TLS and users is queried for the revisions that wou
 
   const cluster = ["--initial-cluster", "default=http://localhost:2380"];
   const endpoint = ["--running-endpoints", `https://${running.endpoint}`];
-  const said = async (...flags: readonly string[]): Promise<string> => {
+  const output = async (...flags: readonly string[]): Promise<string> => {
     const args = ["cluster", "restore", path, ...cluster, ...endpoint, ...flags];
     const { exit, stderr } = await etcdutl(...args);
     assert.equal(exit, 0, stderr);
     return stderr.split("\n").find((line) => /^(cannot query )?the running cluster/.test(line)) ?? stderr;
   };
   const lost = /^the running cluster is at revision 5: the 3 revisions written since the snapshot/;
-  assert.match(await said(...secure, "--user", "root:secret"), lost);
-  assert.match(await said(...secure, "--user", "root", "--password", "secret"), lost);
+  assert.match(await output(...secure, "--user", "root:secret"), lost);
+  assert.match(await output(...secure, "--user", "root", "--password", "secret"), lost);
   const unsure = ["--insecure-skip-tls-verify", "--cert", client.cert, "--key", client.key];
-  assert.match(await said(...unsure, "--user", "root:secret"), lost);
+  assert.match(await output(...unsure, "--user", "root:secret"), lost);
   const refused = /^cannot query the running cluster: /;
-  assert.match(await said(...secure, "--user", "root:wrong"), refused);
-  assert.match(await said(...secure, "--user", "root:wrong"), /authentication failed/);
-  assert.match(await said("--cacert", ca.caFile), refused);
-  assert.match(await said("--cacert", join(tls, "none.pem")), /none\.pem/);
+  assert.match(await output(...secure, "--user", "root:wrong"), refused);
+  assert.match(await output(...secure, "--user", "root:wrong"), /authentication failed/);
+  assert.match(await output("--cacert", ca.caFile), refused);
+  assert.match(await output("--cacert", join(tls, "none.pem")), /none\.pem/);
 
   const target = join(directory, "restored");
   const restore = ["snapshot", "restore", path, "--data-dir", target, ...endpoint];

@@ -21,9 +21,9 @@ async function writeAndRead(dataDir: string, { kind = "appliance" as ServerKind,
   const client = new EtcdClient(server.endpoint);
   try {
     for (const [key, value] of Object.entries<string>(values)) {
-      await client.ask(kv.Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
+      await client.request(kv.Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
     }
-    const { kvs } = await client.ask(kv.Range, RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) }));
+    const { kvs } = await client.request(kv.Range, RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) }));
     return Object.fromEntries(kvs.map(({ key, value }) => [`${key}`, `${value}`]));
   } finally {
     client.close();

@@ -142,11 +142,11 @@ async function elect(client: Client): Promise<void> {
   assert.equal((await seen.next()).value?.value, "uno");
   const second = election.lead("two", async () => ({
     leader: (await election.leader())?.value,
-    told: (await seen.next()).value?.value,
+    observed: (await seen.next()).value?.value,
   }));
   await first.resign();
 
-  assert.deepEqual(await second, { leader: "two", told: "two" });
+  assert.deepEqual(await second, { leader: "two", observed: "two" });
   await seen.return?.();
   await assert.rejects(first.proclaim("late"), { code: "OWNERSHIP_LOST" });
 }

@@ -52,19 +52,19 @@ for (const kind of ["appliance", "upstream"] as const) {
       if (kind === "upstream") assert.equal(status?.version, upstreamVersion());
       const own = `api/member/${leaderId}/maintenance/status`;
       assert.equal((await page.json(own, { body: {} })).leader, leaderId);
-      const other = await page.ask("api/member/1/maintenance/status", { body: {} });
+      const other = await page.request("api/member/1/maintenance/status", { body: {} });
       assert.equal(other.status, 404);
     });
 
     test("it writes and reads, and nothing stored becomes a header or markup", async (t) => {
       if (isMissing(t)) return;
       await page.json("../v3/kv/put", { body: { key, value: key } });
-      const { headers, body } = await page.ask("../v3/kv/range", { body: { key } });
+      const { headers, body } = await page.request("../v3/kv/range", { body: { key } });
       assert.equal(JSON.parse(body).kvs[0].value, key);
       assert.equal(headers["set-cookie"], undefined);
       assert.equal(headers["content-type"], "application/json");
       assert.equal(headers["x-content-type-options"], "nosniff");
-      const refused = await page.ask("../v3/kv/range", { body: '{"key": "<script>\\r\\n"}' });
+      const refused = await page.request("../v3/kv/range", { body: '{"key": "<script>\\r\\n"}' });
       assert.equal(refused.status, 400);
       assert.equal(refused.headers["content-type"], "application/json");
     });

@@ -62,19 +62,19 @@ export class ConsoleAddress {
 
   /** Opens the link, which has the password. @returns the answer, which leads to the page */
   async enter(): Promise<Answered> {
-    const response = await this.ask(`./${new URL(this.url).search}`);
+    const response = await this.request(`./${new URL(this.url).search}`);
     this.cookie = response.headers["set-cookie"]?.[0]?.split(";")[0];
     return response;
   }
 
-  async ask(path: string, asked?: Asked): Promise<Answered> {
+  async request(path: string, asked?: Asked): Promise<Answered> {
     const response = await this.open(path, asked);
     return { status: response.statusCode!, headers: response.headers, body: await text(response) };
   }
 
   /** @throws {Error} for another status than 200 */
   async json<Response = Record<string, unknown>>(path: string, asked?: Asked): Promise<Response> {
-    const { status, body } = await this.ask(path, asked);
+    const { status, body } = await this.request(path, asked);
     if (status !== 200) throw new Error(`${path}: ${status} ${body}`);
     return JSON.parse(body) as Response;
   }

@@ -52,8 +52,8 @@ test("backups and writers are shown, and a browser opens, while no member respon
   const changes = ["812", "813"].map((revision) => ({ revision, type: "PUT" }));
   const { writers } = await page.json<ConsoleWriters>("api/writers", { body: { changes } });
   assert.deepEqual(writers, { "812": { user: "ann", remote, time } });
-  assert.equal((await page.ask("api/writers", { body: { changes: 1 } })).status, 400);
-  const { status, body } = await page.ask("../v3/kv/range", { body: { key: base64("a") } });
+  assert.equal((await page.request("api/writers", { body: { changes: 1 } })).status, 400);
+  const { status, body } = await page.request("../v3/kv/range", { body: { key: base64("a") } });
   assert.equal(status, 503);
   assert.match(JSON.parse(body).message, new RegExp(`^cannot reach ${endpoint}: .*refused`));
   await interrupt();

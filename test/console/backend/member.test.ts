@@ -36,15 +36,15 @@ after(async () => {
 });
 
 test("it serves the page, which may load nothing from elsewhere", async () => {
-  const { status, headers } = await page.ask("./");
+  const { status, headers } = await page.request("./");
   assert.equal(status, 200);
   const policy = String(headers["content-security-policy"]);
   assert.match(policy, /^default-src 'none'; script-src 'self'; .*frame-ancestors 'none'/);
   assert.equal(headers["access-control-allow-origin"], undefined);
-  const again = await page.ask("./", { headers: { "If-None-Match": headers.etag } });
+  const again = await page.request("./", { headers: { "If-None-Match": headers.etag } });
   assert.deepEqual([again.status, again.body], [304, ""]);
-  assert.equal((await page.ask("../console")).headers.location, "console/");
-  assert.equal((await page.ask("../console/main.tsx")).status, 404);
+  assert.equal((await page.request("../console")).headers.location, "console/");
+  assert.equal((await page.request("../console/main.tsx")).status, 404);
 });
 
 test("a member serves its own data", async () => {
@@ -58,7 +58,7 @@ test("a member serves its own data", async () => {
   const status = `api/member/${host.memberId}/maintenance/status`;
   assert.equal((await page.json(status, { body: {} })).leader, host.memberId);
   assert.deepEqual(Object.keys(host.unanswered), ["otherMembers"]);
-  const foreign = await page.ask("api/host", { headers: { Origin: "http://elsewhere.example" } });
+  const foreign = await page.request("api/host", { headers: { Origin: "http://elsewhere.example" } });
   assert.equal(foreign.status, 403);
 });
 
@@ -67,7 +67,7 @@ test("with users, it reveals no more than the API does", async () => {
   client.close();
   assert.equal((await page.json<ConsoleHost>("api/host")).needsLogin, true);
   for (const question of ["members", "certificates"]) {
-    const { status, body } = await page.ask(`api/${question}`);
+    const { status, body } = await page.request(`api/${question}`);
     assert.deepEqual([status, JSON.parse(body).message], [400, "etcdserver: user name is empty"]);
   }
   const body = { name: "ann", password: "ann" };
@@ -104,10 +104,10 @@ test("findings are for every user, backups and writers for the root role", async
     ["backups", {}],
     ["writers", writersAsked],
   ] as const) {
-    assert.equal((await page.ask(`api/${question}`, { ...asked, ...ann })).status, 403);
-    assert.equal((await page.ask(`api/${question}`, asked)).status, 400);
+    assert.equal((await page.request(`api/${question}`, { ...asked, ...ann })).status, 403);
+    assert.equal((await page.request(`api/${question}`, asked)).status, 400);
   }
-  assert.equal((await page.ask("api/doctor", { body: {} })).status, 400);
+  assert.equal((await page.request("api/doctor", { body: {} })).status, 400);
 });
 
 test("without the setting there is no page", async (t) => {

@@ -26,7 +26,7 @@ test("every member is shown, and changes go to the one that they are for", async
     }
     const move = { body: { targetID: String(follower.id) } };
     const path = "maintenance/transfer-leadership";
-    assert.match((await page.ask(`api/member/${follower.id}/${path}`, move)).body, /not leader/);
+    assert.match((await page.request(`api/member/${follower.id}/${path}`, move)).body, /not leader/);
     await page.json(`api/member/${leader.id}/${path}`, move);
     assert.equal(await cluster.leader(), follower);
   });

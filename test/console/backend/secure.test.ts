@@ -63,9 +63,9 @@ test("the page and the cluster have certificates of their own", async (t) => {
   t.after(interrupt);
   assert.match(page.url, /^https:.*\?password=/);
   // A client that speaks no TLS harms nobody else.
-  await assert.rejects(new ConsoleAddress(page.url.replace("https:", "http:")).ask("./"));
+  await assert.rejects(new ConsoleAddress(page.url.replace("https:", "http:")).request("./"));
   // The certificate of the command is a right that the page gets.
-  assert.equal((await page.ask("api/host")).status, 401);
+  assert.equal((await page.request("api/host")).status, 401);
   const { headers } = await page.enter();
   assert.match(String(headers["set-cookie"]), /; Secure$/);
 

@@ -47,15 +47,15 @@ after(async () => {
 test("without a user the page asks for a login, and has the rights of whoever logs in", async () => {
   const { page } = anonymous;
   assert.equal((await page.json<ConsoleHost>("api/host")).needsLogin, true);
-  assert.match((await page.ask("../v3/kv/range", range)).body, /user name is empty/);
+  assert.match((await page.request("../v3/kv/range", range)).body, /user name is empty/);
   const tokenOf = async (name: string) => {
     const body = { name, password: name };
     return (await page.json("../v3/auth/authenticate", { body })).token as string;
   };
   const reader = { headers: { Authorization: await tokenOf("reader") } };
   const root = { headers: { Authorization: await tokenOf("root") } };
-  assert.equal((await page.ask("../v3/kv/put", { ...put, ...reader })).status, 403);
-  assert.equal((await page.ask("../v3/kv/put", { ...put, ...root })).status, 200);
+  assert.equal((await page.request("../v3/kv/put", { ...put, ...reader })).status, 403);
+  assert.equal((await page.request("../v3/kv/put", { ...put, ...root })).status, 200);
   assert.equal((await page.json("../v3/kv/range", { ...range, ...reader })).count, "1");
   const url = new URL("../v3/kv/range", page.url.replace("http", "ws"));
   const protocols = ["Bearer", reader.headers.Authorization];
@@ -63,21 +63,21 @@ test("without a user the page asks for a login, and has the rights of whoever lo
   socket.once("open", () => socket.send(JSON.stringify(range.body)));
   const [response] = await once(socket, "message");
   assert.equal(JSON.parse(String(response)).count, "1");
-  assert.equal((await page.ask("api/members")).status, 400);
-  assert.equal((await page.ask("api/members", reader)).status, 200);
+  assert.equal((await page.request("api/members")).status, 400);
+  assert.equal((await page.request("api/members", reader)).status, 200);
 });
 
 test("with a user, the page is only for those who have the link", async () => {
   const { page } = readers;
-  const bare = await page.ask("./", { headers: { Cookie: undefined } });
+  const bare = await page.request("./", { headers: { Cookie: undefined } });
   assert.equal(bare.status, 401);
   assert.match(bare.body, /<form method="post"/);
   for (const path of ["api/host", "../v3/kv/range", "main.js"]) {
-    const { status, body } = await page.ask(path, path.startsWith("..") ? range : {});
+    const { status, body } = await page.request(path, path.startsWith("..") ? range : {});
     assert.equal(status, 401, path);
     assert.equal(JSON.parse(body).login, "visitor");
   }
-  assert.equal((await page.ask("./?password=wrong")).status, 401);
+  assert.equal((await page.request("./?password=wrong")).status, 401);
 
   const { status, headers } = await page.enter();
   assert.deepEqual([status, headers.location], [303, "./"]);
@@ -86,8 +86,8 @@ test("with a user, the page is only for those who have the link", async () => {
   const host = await page.json<ConsoleHost>("api/host");
   assert.deepEqual([host.needsLogin, host.user], [false, "reader"]);
   assert.ok(!JSON.stringify(host).includes("reader:reader"));
-  assert.equal((await page.ask("../v3/kv/range", range)).status, 200);
-  const { status: refused, body } = await page.ask("../v3/kv/put", put);
+  assert.equal((await page.request("../v3/kv/range", range)).status, 200);
+  const { status: refused, body } = await page.request("../v3/kv/put", put);
   assert.deepEqual([refused, JSON.parse(body).message], [403, "etcdserver: permission denied"]);
 });
 
@@ -102,7 +102,7 @@ test("live changes continue when the token of the command has expired", async ()
   assert.equal((await live()).canceled, undefined);
   // A change of the password ends all tokens of the user.
   const request = AuthUserChangePasswordRequest.create({ name: "reader", password: "reader" });
-  await users.as("root").ask(UserChangePassword, request);
+  await users.as("root").request(UserChangePassword, request);
   assert.equal((await live()).canceled, undefined);
 });
 
@@ -114,7 +114,7 @@ test("the password may be the operator's, and typed", async (t) => {
   t.after(interrupt);
   assert.equal(new URL(page.url).search, "");
   const headers = { "Content-Type": "application/x-www-form-urlencoded" };
-  const typed = await page.ask("./", { body: "password=correct+horse", headers });
+  const typed = await page.request("./", { body: "password=correct+horse", headers });
   assert.equal(typed.status, 303);
 });
 
@@ -132,7 +132,7 @@ test("other sites, hosts and forms are rejected", async () => {
   ];
   for (const [status, headers] of foreign) {
     for (const path of ["../v3/kv/put", "api/doctor"]) {
-      const response = await page.ask(path, { body: {}, headers });
+      const response = await page.request(path, { body: {}, headers });
       assert.equal(response.status, status, `${path} ${JSON.stringify(headers)}`);
       assert.equal(response.headers["access-control-allow-origin"], undefined);
     }
@@ -174,14 +174,14 @@ test("without a password, only administrators see the files of this machine", as
     const token = name && ((await page.json("../v3/auth/authenticate", login)).token as string);
     const headers = { Authorization: token };
     return [
-      (await page.ask("api/certificates", { headers })).body.includes("alice"),
-      (await page.ask("api/backups", { headers })).body.includes("r48211"),
-      (await page.ask("api/doctor", { headers, body: {} })).body.includes("r48211"),
+      (await page.request("api/certificates", { headers })).body.includes("alice"),
+      (await page.request("api/backups", { headers })).body.includes("r48211"),
+      (await page.request("api/doctor", { headers, body: {} })).body.includes("r48211"),
     ];
   };
   assert.deepEqual(await seenBy(undefined), [false, false, false]);
   assert.deepEqual(await seenBy("reader"), [false, false, false]);
   assert.deepEqual(await seenBy("root"), [true, true, true]);
   const withoutCluster = await start(await freeAddress());
-  assert.equal((await withoutCluster.ask("api/backups")).status, 503);
+  assert.equal((await withoutCluster.request("api/backups")).status, 503);
 });

@@ -32,7 +32,7 @@ for (const kind of ["appliance", "upstream"] as const) {
     const admin = new EtcdClient(member.endpoint, { caFile: ca.caFile, ...root });
     t.after(() => admin.close());
     await addUsers(new UserClient(admin), { root: [] });
-    await admin.ask(AuthEnable, AuthEnableRequest.create());
+    await admin.request(AuthEnable, AuthEnableRequest.create());
     const proxy = await startSubProgram(t, "grpc-proxy", [
       "--endpoints",
       `https://${member.endpoint}`,
@@ -86,7 +86,7 @@ test("a watch that the member rejects ends only its own client's stream", async 
   t.after(() => large.close());
   large.create({ key, rangeEnd: Buffer.alloc(100_000, "z") });
   await large.created();
-  await direct.ask(Put, PutRequest.create({ key }));
+  await direct.request(Put, PutRequest.create({ key }));
   await Promise.all([bystander.reached(2), large.reached(2)]);
   large.requestProgress();
   await large.answer(({ watchId }) => watchId === -1n);

@@ -22,7 +22,7 @@ function clientOf(t: TestContext, endpoint: string): EtcdClient {
 
 async function put(client: EtcdClient, name = "k", value = ""): Promise<number> {
   const request = PutRequest.create({ key: Buffer.from(name), value: Buffer.from(value) });
-  return (await client.ask(Put, request)).header!.revision;
+  return (await client.request(Put, request)).header!.revision;
 }
 
 async function metric(url: string, name: string): Promise<number> {
@@ -104,7 +104,7 @@ test("progress is reported on request, and a compacted start is rejected", async
   const client = clientOf(t, address);
   for (let n = 0; n < 5; n += 1) await put(client);
   const revision = await put(client, "other");
-  await client.ask(Compact, CompactionRequest.create({ revision: BigInt(revision) }));
+  await client.request(Compact, CompactionRequest.create({ revision: BigInt(revision) }));
   const stream = new WatchingClient(client);
   stream.create({ key });
   await stream.created();

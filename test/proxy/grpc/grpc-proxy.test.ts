@@ -34,15 +34,15 @@ const get = (key: string) => RangeRequest.create({ key: Buffer.from(key), serial
 
 test("each user has their own permissions, for reads, watches and cached ranges", async (t) => {
   const { member, client } = await setUp(t);
-  await client.ask(Put, put("a"));
-  await client.ask(Range, get("a"));
+  await client.request(Put, put("a"));
+  await client.request(Range, get("a"));
   const { client: admin, as } = await startUsers(member.endpoint, {
     ann: [{ kind: "READWRITE", key: "a" }],
     bob: [{ kind: "READWRITE", key: "b" }],
   });
   t.after(() => admin.close());
   const [ann, bob] = [await logIn(client, "ann"), await logIn(client, "bob")];
-  assert.equal((await ann.ask(Range, get("a"))).kvs.length, 1);
+  assert.equal((await ann.request(Range, get("a"))).kvs.length, 1);
   assert.match(await bob.try(Range, get("a")), /permission denied/);
 
   const watching = [ann, bob].map(({ options }) => new WatchingClient(client, options.metadata));
@@ -54,7 +54,7 @@ test("each user has their own permissions, for reads, watches and cached ranges"
   // ann loses access to a range that she has just read.
   const revoke = { role: "ann", key: Buffer.from("a") };
   const request = etcdserverpb.AuthRoleRevokePermissionRequest.create(revoke);
-  await as("root").ask(RoleRevokePermission, request);
+  await as("root").request(RoleRevokePermission, request);
   assert.match(await ann.try(Range, get("a")), /permission denied/);
   for (const stream of watching) stream.close();
 });
@@ -67,13 +67,13 @@ test("a serializable read is served from the cache until the key changes", async
   };
   const version = async (serializable: boolean) => {
     const request = RangeRequest.create({ key: Buffer.from("a"), serializable });
-    return (await client.ask(Range, request)).kvs[0]?.version;
+    return (await client.request(Range, request)).kvs[0]?.version;
   };
-  await client.ask(Put, put("a"));
+  await client.request(Put, put("a"));
   assert.equal(await version(true), 1);
   assert.equal(await version(true), 1);
   assert.equal(await hits(), 1);
-  await client.ask(Put, put("a"));
+  await client.request(Put, put("a"));
   assert.equal(await version(true), 2);
   assert.equal(await version(false), 2);
   assert.equal(await hits(), 1);
@@ -83,21 +83,21 @@ test("locks and elections invalidate the cache", async (t) => {
   const { client } = await setUp(t);
   const values = async () => {
     const request = RangeRequest.create({ key: Buffer.from("\0"), rangeEnd: Buffer.from("\0"), serializable: true });
-    return (await client.ask(Range, request)).kvs.map(({ value }) => value.toString());
+    return (await client.request(Range, request)).kvs.map(({ value }) => value.toString());
   };
   const { Unlock } = services["v3lockpb.Lock"];
   const { Proclaim, Resign } = services["v3electionpb.Election"];
   const name = Buffer.from("n");
   assert.deepEqual(await values(), []);
-  const { key } = await client.ask(Lock, v3lockpb.LockRequest.create({ name }));
+  const { key } = await client.request(Lock, v3lockpb.LockRequest.create({ name }));
   assert.deepEqual(await values(), [""]);
-  await client.ask(Unlock, v3lockpb.UnlockRequest.create({ key }));
+  await client.request(Unlock, v3lockpb.UnlockRequest.create({ key }));
   assert.deepEqual(await values(), []);
-  const { leader } = await client.ask(Campaign, v3electionpb.CampaignRequest.create({ name, value: name }));
+  const { leader } = await client.request(Campaign, v3electionpb.CampaignRequest.create({ name, value: name }));
   assert.deepEqual(await values(), ["n"]);
-  await client.ask(Proclaim, v3electionpb.ProclaimRequest.create({ leader, value: Buffer.from("m") }));
+  await client.request(Proclaim, v3electionpb.ProclaimRequest.create({ leader, value: Buffer.from("m") }));
   assert.deepEqual(await values(), ["m"]);
-  await client.ask(Resign, v3electionpb.ResignRequest.create({ leader }));
+  await client.request(Resign, v3electionpb.ResignRequest.create({ leader }));
   assert.deepEqual(await values(), []);
 });
 
@@ -108,15 +108,15 @@ test("many clients renew one lease at once; a revoked one is reported as gone", 
 test("locks and elections are in the namespace, too", async (t) => {
   const { direct, client } = await setUp(t, ["--namespace", "one/"]);
   const name = Buffer.from("n");
-  const { key } = await client.ask(Lock, v3lockpb.LockRequest.create({ name }));
+  const { key } = await client.request(Lock, v3lockpb.LockRequest.create({ name }));
   assert.match(key.toString(), /^n\//);
   const election = { name: Buffer.from("e") };
-  const { leader } = await client.ask(Campaign, v3electionpb.CampaignRequest.create(election));
+  const { leader } = await client.request(Campaign, v3electionpb.CampaignRequest.create(election));
   assert.match(leader!.key.toString(), /^e\//);
-  const { kv } = await client.ask(Leader, v3electionpb.LeaderRequest.create(election));
+  const { kv } = await client.request(Leader, v3electionpb.LeaderRequest.create(election));
   assert.deepEqual(kv!.key, leader!.key);
   const all = RangeRequest.create({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
-  const stored = (await direct.ask(Range, all)).kvs.map((found) => found.key.toString());
+  const stored = (await direct.request(Range, all)).kvs.map((found) => found.key.toString());
   assert.deepEqual(stored.sort(), [`one/${key}`, `one/${leader!.key}`].sort());
 });
 
@@ -126,7 +126,7 @@ test("registered proxies are the members of their group, until they stop", async
   const endpoints = ["--endpoints", first.member.endpoint];
   const second = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group]);
   const members = async () => {
-    const response = await first.client.ask(MemberList, etcdserverpb.MemberListRequest.create());
+    const response = await first.client.request(MemberList, etcdserverpb.MemberListRequest.create());
     return response.members.flatMap(({ clientUrls }) => clientUrls).sort();
   };
   await eventually("both are listed", async () => (await members()).length === 2);
@@ -166,21 +166,21 @@ test("with authentication, a proxy registers as a user of its own, whose permiss
   ]);
   const range = { key: Buffer.from("/proxies/"), rangeEnd: Buffer.from("/proxies0") };
   const registered = async () =>
-    (await as("root").ask(Range, RangeRequest.create(range))).kvs.map(({ key }) => String(key));
+    (await as("root").request(Range, RangeRequest.create(range))).kvs.map(({ key }) => String(key));
   await eventually("it is registered", async () => (await registered()).length === 1);
   assert.deepEqual(await registered(), [`/proxies/${address}`]);
   const client = new EtcdClient(address);
   t.after(() => client.close());
-  const { members } = await client.ask(MemberList, etcdserverpb.MemberListRequest.create());
+  const { members } = await client.request(MemberList, etcdserverpb.MemberListRequest.create());
   assert.deepEqual(members[0]!.clientUrls, [address]);
-  await assert.rejects(client.ask(Range, RangeRequest.create(range)), /user name is empty/);
+  await assert.rejects(client.request(Range, RangeRequest.create(range)), /user name is empty/);
   await process.stop();
   assert.deepEqual(await registered(), []);
 });
 
 test("requests and responses are logged if enabled, but no passwords", async (t) => {
   const { client, process } = await setUp(t, ["--experimental-enable-grpc-logging"]);
-  await client.ask(Put, put("shown"));
+  await client.request(Put, put("shown"));
   const request = etcdserverpb.AuthenticateRequest.create({ name: "ann", password: "hidden" });
   await client.call(services["etcdserverpb.Auth"].Authenticate, request);
   assert.ok(await process.log.shows(/Auth\/Authenticate/, { from: 0 }));
@@ -272,7 +272,7 @@ test("an invalid command line makes the proxy exit with an error that names the 
   const [program, ...args] = ownCommand("etcd");
   const own = ["--endpoints", await freeAddress(), "--listen-addr", await freeAddress()];
   const missing = join(await temporaryDirectory(t), "missing");
-  const cases: readonly (readonly [flags: readonly string[], said: RegExp])[] = [
+  const cases: readonly (readonly [flags: readonly string[], output: RegExp])[] = [
     [["--resolver-ttl", "5"], /invalid resolver-prefix ""/],
     [["--resolver-prefix", "/p"], /invalid resolver-ttl 0/],
     [["--tls-min-version", "9"], /tls-min-version is invalid: unexpected TLS version "9"/],
@@ -285,15 +285,15 @@ test("an invalid command line makes the proxy exit with an error that names the 
     [["--listen-cipher-suites", "X"], /unexpected TLS cipher suite "X"/],
     [["--metrics-addr", "x"], /Cannot listen on "x".*\(--metrics-addr\)/],
   ];
-  for (const [flags, said] of cases) {
+  for (const [flags, output] of cases) {
     const result = await runCommand(program, [...args, "grpc-proxy", "start", ...own, ...flags]);
-    assert.match(result.stderr, said);
+    assert.match(result.stderr, output);
     assert.equal(result.exit, 1);
   }
 });
 
 test("a CRL without TLS only causes a warning", async (t) => {
   const { client, process } = await setUp(t, ["--client-crl-file", join(await temporaryDirectory(t), "missing")]);
-  await client.ask(Put, put("a"));
+  await client.request(Put, put("a"));
   assert.match(process.log.text, /--client-crl-file has no effect/);
 });

@@ -18,10 +18,10 @@ const { PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const leasing = ["--experimental-leasing-prefix", "_owners/"];
 
 const write = (client: EtcdClient, key: string, value: string) =>
-  client.ask(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
+  client.request(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
 
 async function read(client: EtcdClient, key: string): Promise<string | undefined> {
-  const { kvs, header } = await client.ask(Range, RangeRequest.create({ key: Buffer.from(key) }));
+  const { kvs, header } = await client.request(Range, RangeRequest.create({ key: Buffer.from(key) }));
   assert.ok(kvs.every((kv) => kv.key.toString() === key && kv.modRevision <= header!.revision));
   return kvs[0]?.value.toString();
 }
@@ -57,12 +57,12 @@ test("an owned key is read without a member, until another proxy changes it", as
     () => write(other, "k", "1"),
     () => {
       const range = { key: Buffer.from("a"), rangeEnd: Buffer.from("z") };
-      return other.ask(DeleteRange, etcdserverpb.DeleteRangeRequest.create(range));
+      return other.request(DeleteRange, etcdserverpb.DeleteRangeRequest.create(range));
     },
     () => {
       const requestPut = PutRequest.create({ key: Buffer.from("k"), value: Buffer.from("2") });
       const success = [RequestOp.create({ requestPut })];
-      return other.ask(Txn, TxnRequest.create({ success }));
+      return other.request(Txn, TxnRequest.create({ success }));
     },
     () => write(client, "k", "3"),
   ].entries()) {
@@ -72,9 +72,9 @@ test("an owned key is read without a member, until another proxy changes it", as
     assert.equal(await read(client, "k"), ["1", undefined, "2", "3"][n]);
   }
   // Locks are written by the members themselves.
-  const { key } = await client.ask(Lock, v3lockpb.LockRequest.create({ name: Buffer.from("l") }));
+  const { key } = await client.request(Lock, v3lockpb.LockRequest.create({ name: Buffer.from("l") }));
   assert.equal(await read(client, key.toString()), "");
-  await client.ask(Unlock, v3lockpb.UnlockRequest.create({ key }));
+  await client.request(Unlock, v3lockpb.UnlockRequest.create({ key }));
   assert.equal(await read(client, key.toString()), undefined);
   assert.equal(await read(direct, "k"), "3");
 });
@@ -107,7 +107,7 @@ test("a proxy that is killed loses its keys with its lease, and one that stops r
   const { member, client, direct, owns, process } = await setUp(t, []);
   const owners = async () => {
     const range = { key: Buffer.from("_owners/"), rangeEnd: Buffer.from("_owners0") };
-    return (await direct.ask(Range, RangeRequest.create(range))).kvs.length;
+    return (await direct.request(Range, RangeRequest.create(range))).kvs.length;
   };
   await write(client, "k", "0");
   await owns("k");

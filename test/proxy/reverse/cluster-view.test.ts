@@ -76,7 +76,7 @@ test("by default the member list passes unchanged, and /health shows alarms with
   const { server, proxy } = await startProxiedServer(t, "appliance");
   assert.deepEqual(listUrls(await ctl(proxy, "member list -w json")), [`http://${server.endpoint}`]);
   const { AlarmAction, AlarmRequest, AlarmType } = etcdserverpb;
-  await proxy.client.ask(
+  await proxy.client.request(
     Alarm,
     AlarmRequest.create({ action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberId: 1n }),
   );

@@ -76,13 +76,13 @@ test("a connection that a firewall has dropped is replaced", async (t) => {
   });
   t.after(() => proxy.dispose());
   const key = Buffer.from("k");
-  const put = (value: string) => proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.from(value) }));
+  const put = (value: string) => proxy.client.request(Put, PutRequest.create({ key, value: Buffer.from(value) }));
   await put("before");
   const watch = new SteadyWatch(proxy.client, 1);
   await watch.reached(2);
   const connections = relay.accepted;
   relay.stall();
-  const { kvs } = await proxy.client.ask(Range, RangeRequest.create({ key }));
+  const { kvs } = await proxy.client.request(Range, RangeRequest.create({ key }));
   assert.equal(kvs[0]?.value.toString(), "before");
   assert.ok(relay.accepted > connections);
   const { header } = await put("after");

@@ -63,10 +63,10 @@ test("a proxy follows restores and a recovery, and new members inherit the linea
   await Cluster.with({ members: [appliance] }, async (cluster) => {
     const [member] = cluster.members as [ClusterMember];
     const proxy = await startProxy(cluster);
-    const put = (value: string) => proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.from(value) }));
+    const put = (value: string) => proxy.client.request(Put, PutRequest.create({ key, value: Buffer.from(value) }));
     const serves = (value: string) =>
       eventually(`the proxy serves ${value}`, async () => {
-        const { kvs } = await proxy.client.ask(Range, RangeRequest.create({ key }));
+        const { kvs } = await proxy.client.request(Range, RangeRequest.create({ key }));
         return `${kvs[0]?.value}` === value;
       });
     const restore = async (token: string) => {

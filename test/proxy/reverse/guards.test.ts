@@ -104,7 +104,7 @@ test("a read-only proxy forwards only what its allow-list names", async (t) => {
     assert.equal(await call("/constructor/Range", empty), unimplemented);
   });
 
-  const { header, alarms } = await proxy.client.ask(Alarm, AlarmRequest.create());
+  const { header, alarms } = await proxy.client.request(Alarm, AlarmRequest.create());
   assert.deepEqual([header?.revision, alarms], [1, []]);
   assert.doesNotMatch(await (await fetch(`http://${server.endpoint}/v2/keys`)).text(), /nodes/);
 });
@@ -112,12 +112,12 @@ test("a read-only proxy forwards only what its allow-list names", async (t) => {
 test("a client that reads no responses does not make the member reject the proxy's other clients", async (t) => {
   const { proxy } = await startProxiedServer(t, "appliance");
   const key = Buffer.from("k");
-  await proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.alloc(1_500_000) }));
+  await proxy.client.request(Put, PutRequest.create({ key, value: Buffer.alloc(1_500_000) }));
   const session = connect(proxy.url, { settings: { initialWindowSize: 0 } });
   t.after(() => session.destroy());
   const body = framed(RangeRequest.encode(RangeRequest.create({ key })));
   await Promise.all(Array.from({ length: 170 }, () => once(openGrpc(session, Range.path).end(body), "response")));
-  await proxy.client.ask(Put, PutRequest.create({ key }));
+  await proxy.client.request(Put, PutRequest.create({ key }));
 });
 
 test("a client's unfinished uploads do not make the member reject other clients' large requests", async (t) => {
@@ -136,7 +136,7 @@ test("a client's unfinished uploads do not make the member reject other clients'
   const small = framed(PutRequest.encode(PutRequest.create({ key: request.key })));
   assert.equal(await grpcStatus(openGrpc(session, Put.path), small), 0);
 
-  await proxy.client.ask(Put, request);
+  await proxy.client.request(Put, request);
   assert.equal(await grpcStatus(uploads[0]!, body.subarray(sentBytes)), 0);
   assert.equal(await grpcStatus(openGrpc(session, Put.path), body), 0);
 });

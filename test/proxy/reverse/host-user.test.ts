@@ -122,10 +122,10 @@ test("a certificate's user works through a proxy and over JSON", async (t) => {
   await t.test("gRPC calls are the host user's, and others do not share its watches and renewals", async (t) => {
     const client = new EtcdClient(`localhost:${web.ports.client}`);
     t.after(() => client.close());
-    const { id } = await client.ask(LeaseGrant, LeaseGrant.request.create({ ttl: 600n }));
+    const { id } = await client.request(LeaseGrant, LeaseGrant.request.create({ ttl: 600n }));
     const put = Put.request.create({ key, lease: id });
     const watches = [new SteadyWatch(client, 1, key), new SteadyWatch(client, 1, key)];
-    const { header } = await client.ask(Put, put);
+    const { header } = await client.request(Put, put);
     for (const watch of watches) await watch.reached(header!.revision);
     const createRequest = etcdserverpb.WatchCreateRequest.create({ key });
     const check = async (metadata: Headers, expected: RegExp) => {

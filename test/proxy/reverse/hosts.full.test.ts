@@ -53,7 +53,7 @@ test("ten proxies serve their machines, and one boots while the leader changes",
       for (const { endpoint, client } of proxies) {
         const value = Buffer.from("written");
         const request = PutRequest.create({ key: Buffer.from(endpoint), value });
-        revision = (await client.ask(Put, request)).header!.revision;
+        revision = (await client.request(Put, request)).header!.revision;
       }
       for (const watch of watches) {
         await watch.reached(revision);
@@ -103,20 +103,20 @@ test("an idle watch continues behind a firewall that silently drops idle connect
       const watch = new SteadyWatch(proxy.client, 1);
       const put = async () => {
         const request = PutRequest.create({ key: Buffer.from("k") });
-        return (await proxy.client.ask(Put, request)).header!.revision;
+        return (await proxy.client.request(Put, request)).header!.revision;
       };
       await watch.reached(await put());
       assert.equal((await proxy.get("/version"))?.status, 200);
       const forgotten = connect(2379, memberHost!.address);
       const responses: unknown[] = [];
       forgotten.on("data", (bytes) => responses.push(bytes)).on("error", () => undefined);
-      const ask = () => forgotten.write("GET /version HTTP/1.1\r\nHost: m\r\n\r\n");
-      ask();
+      const send = () => forgotten.write("GET /version HTTP/1.1\r\nHost: m\r\n\r\n");
+      send();
       await once(forgotten, "data");
       // There is no signal when a firewall drops a connection.
       await new Promise((resolve) => setTimeout(resolve, 2_000 * forgetsAfterSeconds));
       const before = responses.length;
-      ask();
+      send();
       await watch.reached(await put());
       assert.equal((await proxy.get("/version"))?.status, 200);
       assert.equal(responses.length, before);

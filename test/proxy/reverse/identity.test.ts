@@ -65,7 +65,7 @@ test("a proxy stays with its cluster, whatever its settings say later", async (t
   proxy.run();
   // What the settings name is a member of its own.
   await proxy.ready();
-  const { header } = await proxy.client.ask(Range, range);
+  const { header } = await proxy.client.request(Range, range);
   assert.equal(header!.clusterId.toString(16), JSON.parse(saved).ClusterID);
 });
 

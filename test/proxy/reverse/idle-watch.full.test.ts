@@ -25,7 +25,7 @@ test("an idle watch survives a compaction and the restart of its member", async 
     });
     cluster.beforeEnd(() => void proxy.dispose());
     const watch = new SteadyWatch(proxy.client, 0, watched);
-    const put = (key: Buffer) => proxy.client.ask(Put, PutRequest.create({ key, value: key }));
+    const put = (key: Buffer) => proxy.client.request(Put, PutRequest.create({ key, value: key }));
     let revision = 0;
     for (let n = 0; n < 10; n++) revision = (await put(Buffer.from("other"))).header!.revision;
     const received = async () => {
@@ -35,7 +35,7 @@ test("an idle watch survives a compaction and the restart of its member", async 
     };
     const before = await received();
     await eventually("the proxy asks", async () => (await received()) >= before + questions, pollOptions);
-    await proxy.client.ask(Compact, CompactionRequest.create({ revision: BigInt(revision) }));
+    await proxy.client.request(Compact, CompactionRequest.create({ revision: BigInt(revision) }));
     await member!.kill();
     member!.start();
     await cluster.ready();

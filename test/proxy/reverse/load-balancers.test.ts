@@ -35,7 +35,7 @@ async function checkFrom(endpoint: string, tls: ClientTls): Promise<void> {
   const client = new EtcdClient(endpoint, tls);
   const write = async () => {
     const request = PutRequest.create({ key: Buffer.from("k"), value: Buffer.from("v") });
-    return (await client.ask(Put, request)).header!.revision;
+    return (await client.request(Put, request)).header!.revision;
   };
   const first = await write();
   const watch = new SteadyWatch(client, first);

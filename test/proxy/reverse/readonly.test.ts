@@ -41,12 +41,12 @@ test("a read-only proxy reads, watches and rejects writes", async (t) => {
   assert.equal((await client.call(Txn, harmless)).kind, "answered");
   const watch = new SteadyWatch(client, 1);
   const body = JSON.stringify({ key: key.toString("base64"), value: "dg==" });
-  const ask = (endpoint: string, path: string) => requestJson(endpoint, { path, body });
-  assert.equal((await ask(proxy.endpoint, "/v3/kv/put")).status, 501);
-  assert.equal((await ask(server.endpoint, "/v3/kv/put")).status, 200);
+  const send = (endpoint: string, path: string) => requestJson(endpoint, { path, body });
+  assert.equal((await send(proxy.endpoint, "/v3/kv/put")).status, 501);
+  assert.equal((await send(server.endpoint, "/v3/kv/put")).status, 200);
   await watch.reached(2);
   watch.stop();
-  const range = await client.ask(Range, requestRange);
+  const range = await client.request(Range, requestRange);
   assert.equal(range.kvs[0]?.value.toString(), "v");
   const found = await requestJson(proxy.endpoint, {
     path: "/v3/kv/range",

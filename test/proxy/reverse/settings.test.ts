@@ -22,7 +22,7 @@ test("--cors and --host-whitelist apply to the proxy's own URL", async (t) => {
   const { proxy } = await startProxiedServer(t, "appliance", {
     proxyArgs: ["--cors", origin, "--host-whitelist", `etcd.test,${loopbackHost}`],
   });
-  const ask = async (method: string, host: string, from: string) => {
+  const send = async (method: string, host: string, from: string) => {
     const [address, port] = proxy.endpoint.split(":");
     const headers = { host, origin: from };
     const request = openRequest({ host: address, port, method, path: "/version", headers });
@@ -31,10 +31,10 @@ test("--cors and --host-whitelist apply to the proxy's own URL", async (t) => {
     response.resume();
     return [response.statusCode, response.headers["access-control-allow-origin"]];
   };
-  assert.deepEqual(await ask("GET", "etcd.test:2379", origin), [200, origin]);
-  assert.deepEqual(await ask("OPTIONS", "etcd.test", origin), [200, origin]);
-  assert.deepEqual(await ask("GET", "etcd.test", "https://other.test"), [200, undefined]);
-  assert.deepEqual(await ask("GET", "rebound.test", origin), [421, origin]);
+  assert.deepEqual(await send("GET", "etcd.test:2379", origin), [200, origin]);
+  assert.deepEqual(await send("OPTIONS", "etcd.test", origin), [200, origin]);
+  assert.deepEqual(await send("GET", "etcd.test", "https://other.test"), [200, undefined]);
+  assert.deepEqual(await send("GET", "rebound.test", origin), [421, origin]);
   assert.doesNotMatch(proxy.log, /have no effect on a proxy/);
 });
 
@@ -60,7 +60,7 @@ test("members are reached through the HTTP proxy of http_proxy and https_proxy, 
       args: ["--initial-cluster", member.initialEntry, ...files, "--peer-key-file", key],
     });
     try {
-      await proxy.client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
+      await proxy.client.request(Put, PutRequest.create({ key: Buffer.from("k") }));
       assert.equal((await proxy.get("/version"))?.status, 200);
     } finally {
       await proxy.dispose();

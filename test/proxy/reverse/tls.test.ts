@@ -37,7 +37,7 @@ test("a proxy uses certificates on both sides, and tokens are forwarded", async 
     });
     cluster.beforeEnd(() => void proxy.dispose());
     const { client } = proxy;
-    await client.ask(Put, PutRequest.create({ key, value: Buffer.from("v") }));
+    await client.request(Put, PutRequest.create({ key, value: Buffer.from("v") }));
     assert.match((await proxy.get("/version"))?.body ?? "", /etcdserver/);
 
     const stranger = new EtcdClient(proxy.endpoint);
@@ -46,11 +46,11 @@ test("a proxy uses certificates on both sides, and tokens are forwarded", async 
     stranger.close();
 
     const root = { name: "root", password: "secret" };
-    await client.ask(Auth.UserAdd, AuthUserAddRequest.create(root));
+    await client.request(Auth.UserAdd, AuthUserAddRequest.create(root));
     const grant = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });
-    await client.ask(Auth.UserGrantRole, grant);
-    await client.ask(Auth.AuthEnable, AuthEnableRequest.create());
-    const { token } = await client.ask(Auth.Authenticate, AuthenticateRequest.create(root));
+    await client.request(Auth.UserGrantRole, grant);
+    await client.request(Auth.AuthEnable, AuthEnableRequest.create());
+    const { token } = await client.request(Auth.Authenticate, AuthenticateRequest.create(root));
     const asked = (metadata: Record<string, string>) => client.call(Range, range, { metadata });
     assert.equal(toVerdict(await asked({ token })), "allowed");
     assert.equal(toVerdict(await asked({})), "3 etcdserver: user name is empty");

@@ -42,11 +42,11 @@ function dial(address: string): Socket {
   return connect({ host: host!, port: Number(port), allowHalfOpen: true });
 }
 
-async function conversation(address: string, said: string): Promise<string> {
+async function conversation(address: string, output: string): Promise<string> {
   const socket = dial(address);
   // The gateway may hang up before it has read anything.
   socket.on("error", () => {});
-  socket.end(said);
+  socket.end(output);
   let heard = "";
   socket.on("data", (bytes: Buffer) => {
     heard += bytes.toString("latin1");
@@ -59,7 +59,7 @@ test("clients get the endpoints round-robin, and may half-close the connection",
   const endpoints = [await startEcho(t, "one"), await startEcho(t, "two")];
   const { address } = await startSubProgram(t, "gateway", ["--endpoints", `http://${endpoints[0]},${endpoints[1]}`]);
   const heard: string[] = [];
-  for (const said of ["a", "b", "c", "d"]) heard.push(await conversation(address, said));
+  for (const output of ["a", "b", "c", "d"]) heard.push(await conversation(address, output));
   assert.deepEqual(heard, ["one:abye", "two:bbye", "one:cbye", "two:dbye"]);
 });
 
@@ -88,8 +88,8 @@ test("a failed endpoint is deactivated and retried", async (t) => {
     "--retry-delay",
     "50ms",
   ]);
-  for (const said of ["a", "b", "c"]) {
-    assert.equal(await conversation(address, said), `working:${said}bye`);
+  for (const output of ["a", "b", "c"]) {
+    assert.equal(await conversation(address, output), `working:${output}bye`);
   }
   const deactivated = /"msg":"deactivated endpoint","address":"[^"]+".*ECONNREFUSED/;
   assert.ok(await process.log.shows(deactivated, { from: 0 }));
@@ -111,16 +111,16 @@ test("if all endpoints have failed, they are tried for every client", async (t) 
 test("an invalid command line makes the gateway exit with an error that names the flag", async () => {
   const [program, ...args] = ownCommand("etcd");
   const own = await freeAddress();
-  const cases: readonly (readonly [flags: readonly string[], said: RegExp])[] = [
+  const cases: readonly (readonly [flags: readonly string[], output: RegExp])[] = [
     [["--endpoints", "host"], /error parsing endpoint "host" \(--endpoints\); expected host:port/],
     [["--endpoints", ""], /no endpoints found \(--endpoints\)/],
     [["--listen-addr", "x", "--endpoints", own], /Cannot listen on "x" \(--listen-addr\); expected host/],
     [["--listen-addr", own, "--endpoints", own], /is the address of this gateway \(--listen-addr\)/],
     [["--retry-delay", "5"], /invalid argument "5" for "--retry-delay" flag: time: missing unit/],
   ];
-  for (const [flags, said] of cases) {
+  for (const [flags, output] of cases) {
     const result = await runCommand(program, [...args, "gateway", "start", ...flags]);
-    assert.match(result.stderr, said);
+    assert.match(result.stderr, output);
     assert.equal(result.exit, 1);
   }
 });

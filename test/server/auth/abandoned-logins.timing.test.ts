@@ -15,7 +15,7 @@ test("the passwords of clients that have timed out are not checked", async (t) =
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, {});
   t.after(() => client.close());
-  const logEnd = async () => Number((await as("root").ask(Status, Status.request.create())).raftIndex);
+  const logEnd = async () => Number((await as("root").request(Status, Status.request.create())).raftIndex);
   const before = await logEnd();
   const request = etcdserverpb.AuthenticateRequest.create({ name: "root", password: "root" });
   const attempt = () => client.call(Authenticate, request, { withinMs: 1_000 });

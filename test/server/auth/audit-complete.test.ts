@@ -29,7 +29,7 @@ async function setUp(t: TestContext) {
   const session = connectHttp2(t, server.endpoint);
   /** All lines of requests that have ended. */
   const readLog = async (): Promise<string[]> => {
-    await as("root").ask(Range, RangeRequest.create({ key: Buffer.from("last request") }));
+    await as("root").request(Range, RangeRequest.create({ key: Buffer.from("last request") }));
     await eventually("the last line is written", async () => (await readFile(path, "utf8")).includes("last request"));
     return (await readFile(path, "utf8")).trim().split("\n");
   };
@@ -70,15 +70,15 @@ test("a revision belongs to the request that created it, even if its client left
   const reached = (revision: number) =>
     eventually(
       `revision ${revision}`,
-      async () => (await bob.ask(Range, RangeRequest.create({ key }))).header?.revision === revision,
+      async () => (await bob.request(Range, RangeRequest.create({ key }))).header?.revision === revision,
     );
   const abandoned = openGrpc(session, Put.path, { token });
   abandoned.end(framed(PutRequest.encode(PutRequest.create({ key }))), () => abandoned.close(constants.NGHTTP2_CANCEL));
   await reached(2);
 
   // Bob holds a lock (3). Ann queues for it (4) and cancels (5).
-  for (const id of [1n, 2n, 3n]) await bob.ask(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 600n }));
-  await bob.ask(Lock, v3lockpb.LockRequest.create({ name: key, lease: 1n }));
+  for (const id of [1n, 2n, 3n]) await bob.request(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 600n }));
+  await bob.request(Lock, v3lockpb.LockRequest.create({ name: key, lease: 1n }));
   const waiting = openGrpc(session, Lock.path, { token });
   waiting.end(framed(Lock.request.encode(v3lockpb.LockRequest.create({ name: key, lease: 2n }))));
   await reached(4);
@@ -86,9 +86,9 @@ test("a revision belongs to the request that created it, even if its client left
   await reached(5);
 
   // Bob's revocation deletes his key (6). Ann's requests return that revision, but delete nothing.
-  await bob.ask(LeaseRevoke, LeaseRevokeRequest.create({ id: 1n }));
-  await ann.ask(Unlock, v3lockpb.UnlockRequest.create({ key: Buffer.from("none") }));
-  await ann.ask(LeaseRevoke, LeaseRevokeRequest.create({ id: 3n }));
+  await bob.request(LeaseRevoke, LeaseRevokeRequest.create({ id: 1n }));
+  await ann.request(Unlock, v3lockpb.UnlockRequest.create({ key: Buffer.from("none") }));
+  await ann.request(LeaseRevoke, LeaseRevokeRequest.create({ id: 3n }));
 
   const changes = [2, 3, 4, 5, 6].map((revision) => ({ revision, type: revision < 5 ? "PUT" : "DELETE" }) as const);
   const writers = new Writers(changes);
@@ -104,13 +104,13 @@ test("a write belongs to its user even if its response is too large to be sent",
   const { as, readLog } = await setUp(t);
   const { RequestOp, TxnRequest } = etcdserverpb;
   const key = Buffer.from("large");
-  await as("bob").ask(Put, PutRequest.create({ key, value: Buffer.alloc(1 << 20) }));
+  await as("bob").request(Put, PutRequest.create({ key, value: Buffer.alloc(1 << 20) }));
   const repeat = (operation: etcdserverpb.RequestOp) => Array(20).fill(operation);
   const get = RequestOp.create({ requestRange: RangeRequest.create({ key }) });
   const gets = RequestOp.create({ requestTxn: TxnRequest.create({ success: repeat(get) }) });
   const write = RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from("k") }) });
   const request = TxnRequest.create({ success: [...repeat(gets), write] });
-  await assert.rejects(as("ann").ask(Txn, request), /request was applied/);
+  await assert.rejects(as("ann").request(Txn, request), /request was applied/);
   const change = { revision: 3, type: "PUT" } as const;
   const writers = new Writers([change]);
   for (const line of await readLog()) writers.read(line);

@@ -63,7 +63,7 @@ test("the audit log goes to systemd's journal", async (t) => {
   const client = new EtcdClient(endpoint);
   t.after(() => client.close());
   const put = etcdserverpb.PutRequest.create({ key: Buffer.from("a"), value: Buffer.from("Sesame") });
-  const { header } = await client.ask(services["etcdserverpb.KV"].Put, put);
+  const { header } = await client.request(services["etcdserverpb.KV"].Put, put);
   child.stdin.end("\n");
   const entries = (await output)
     .split("\n")

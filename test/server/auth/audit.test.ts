@@ -39,7 +39,7 @@ test("each request has a line with its user, by gRPC and as JSON", async (t) => 
   const { as, server, file, linesWith } = await start(t, { ann: [{ kind: "READWRITE", key: "a" }] });
   const ann = as("ann");
   const put = (key: string) => PutRequest.create({ key: Buffer.from(key), value: Buffer.from("Sesame") });
-  const { header } = await ann.ask(KV.Put, put("a"));
+  const { header } = await ann.request(KV.Put, put("a"));
   assert.match(await ann.try(KV.Put, put("b")), /permission denied/);
   assert.match(await ann.try(Defragment, etcdserverpb.DefragmentRequest.create()), /permission denied/);
   const createRequest = WatchCreateRequest.create({ key: Buffer.from("a") });
@@ -51,7 +51,7 @@ test("each request has a line with its user, by gRPC and as JSON", async (t) => 
     body: JSON.stringify({ key: "YQ==" }),
   });
   assert.equal(range.status, 200);
-  await ann.ask(MemberList, etcdserverpb.MemberListRequest.create());
+  await ann.request(MemberList, etcdserverpb.MemberListRequest.create());
   const lines = await linesWith(MemberList.path);
   const shown = lines
     .filter(({ user }) => user === "ann")
@@ -95,7 +95,7 @@ test("a blocked output delays no requests, and dropped lines are counted", async
     RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.alloc(250, String.fromCharCode(97 + n)) }) }),
   );
   while ((await lost()) === 0) {
-    const txns = Array.from({ length: 100 }, () => client.ask(KV.Txn, TxnRequest.create({ success: puts })));
+    const txns = Array.from({ length: 100 }, () => client.request(KV.Txn, TxnRequest.create({ success: puts })));
     await Promise.all(txns);
   }
 });

@@ -24,7 +24,7 @@ async function start(t: TestContext) {
   /** After a password change, the user must log in again, even if the new password is the old one. */
   const endTokens = async (): Promise<void> => {
     const request = AuthUserChangePasswordRequest.create({ name: "ann", password: "ann" });
-    await as("root").ask(UserChangePassword, request);
+    await as("root").request(UserChangePassword, request);
   };
   return { endpoint: server.endpoint, endTokens };
 }

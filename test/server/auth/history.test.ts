@@ -42,14 +42,14 @@ test("history lists the revisions that compactions have left, with their users",
 
   const write = async (as: (name: string) => UserClient) => {
     const put = (name: string, key: string) =>
-      as(name).ask(KV.Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from("v") }));
+      as(name).request(KV.Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from("v") }));
     const remove = (name: string, key: string) =>
-      as(name).ask(KV.DeleteRange, DeleteRangeRequest.create({ key: Buffer.from(key) }));
+      as(name).request(KV.DeleteRange, DeleteRangeRequest.create({ key: Buffer.from(key) }));
     await put("ann", "k");
     await put("ann", "old");
     await put("bob", "k");
     await put("ann", "other");
-    await as("root").ask(KV.Compact, CompactionRequest.create({ revision: 5n }));
+    await as("root").request(KV.Compact, CompactionRequest.create({ revision: 5n }));
     await remove("ann", "k");
     await put("bob", "k");
     await put("bob", "gone");

@@ -75,9 +75,9 @@ test("permissions for a lease follow from its keys", async (t) => {
         id++;
         const { subject, upstream } = await both(async ({ as }) => {
           const root = as("root");
-          await root.ask(Lease.LeaseGrant, LeaseGrantRequest.create({ id, ttl: 1_000n }));
+          await root.request(Lease.LeaseGrant, LeaseGrantRequest.create({ id, ttl: 1_000n }));
           for (const key of keys) {
-            await root.ask(KV.Put, PutRequest.create({ key: Buffer.from(key), lease: id }));
+            await root.request(KV.Put, PutRequest.create({ key: Buffer.from(key), lease: id }));
           }
           const verdict = await attempt(as(name), id);
           await root.try(Lease.LeaseRevoke, LeaseRevokeRequest.create({ id }));
@@ -109,7 +109,7 @@ test("locks and elections need the permission to write below their names", async
       const name = Buffer.from(text);
       const { subject, upstream } = await both(async ({ as }) => {
         const client = as(user);
-        await as("root").ask(Lease.LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 1_000n }));
+        await as("root").request(Lease.LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 1_000n }));
         const key = Buffer.from(`${text}/${lease.toString(16)}`);
         const leader = v3electionpb.LeaderKey.create({ name, key, lease, rev: 1n });
         const verdicts = [
@@ -120,7 +120,7 @@ test("locks and elections need the permission to write below their names", async
           await client.try(Election.Proclaim, v3electionpb.ProclaimRequest.create({ leader })),
           await client.try(Election.Resign, v3electionpb.ResignRequest.create({ leader })),
         ];
-        await as("root").ask(Lease.LeaseRevoke, LeaseRevokeRequest.create({ id: lease }));
+        await as("root").request(Lease.LeaseRevoke, LeaseRevokeRequest.create({ id: lease }));
         return verdicts;
       });
       const [locked, unlocked] = subject;

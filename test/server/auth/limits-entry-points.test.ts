@@ -44,7 +44,7 @@ test("limits hold for every kind of request", async (t) => {
   const [root, ann, cay] = [as("root"), as("ann"), as("cay")];
 
   await t.test("a branch that does not run frees no quota", async () => {
-    await ann.ask(Put, putOf("a/large", large));
+    await ann.request(Put, putOf("a/large", large));
     const request = TxnRequest.create({
       success: [RequestOp.create({ requestPut: putOf("a/more", large.subarray(100)) })],
       failure: [RequestOp.create({ requestPut: putOf("a/large") })],
@@ -61,7 +61,7 @@ test("limits hold for every kind of request", async (t) => {
     assert.equal(allowedIn(await Promise.all(Array.from({ length: 20 }, (_, n) => lock(n)))), 3);
   });
 
-  for (const key of ["c/1", "c/2", "c/3"]) await root.ask(Put, putOf(key, large));
+  for (const key of ["c/1", "c/2", "c/3"]) await root.request(Put, putOf(key, large));
   const one = RangeRequest.create(buffers({ key: "c/1" }));
   const all = RangeRequest.create(buffers({ key: "c/", end: "c0" }));
   const token = cay.options.metadata!.token!;
@@ -103,7 +103,7 @@ test("limits hold for every kind of request", async (t) => {
 
   await t.test("an observer of an election is a watch", async () => {
     const name = Buffer.from("election");
-    await root.ask(Campaign, v3electionpb.CampaignRequest.create({ name }));
+    await root.request(Campaign, v3electionpb.CampaignRequest.create({ name }));
     assert.equal(await overGrpc(Observe, v3electionpb.LeaderRequest.create({ name })), 1);
   });
 

@@ -29,10 +29,10 @@ test("SECURITY.md lists exactly the paths and methods that need no user", async 
     client.close();
     return server.stop();
   });
-  await client.ask(LeaseGrant, LeaseGrant.request.create({ id: 1n, ttl: 600n }));
-  await client.ask(UserAdd, UserAdd.request.create({ name: "root", password: "x" }));
-  await client.ask(UserGrantRole, UserGrantRole.request.create({ user: "root", role: "root" }));
-  await client.ask(AuthEnable, AuthEnable.request.create());
+  await client.request(LeaseGrant, LeaseGrant.request.create({ id: 1n, ttl: 600n }));
+  await client.request(UserAdd, UserAdd.request.create({ name: "root", password: "x" }));
+  await client.request(UserGrantRole, UserGrantRole.request.create({ user: "root", role: "root" }));
+  await client.request(AuthEnable, AuthEnable.request.create());
   const open = Object.keys(openRoutes({} as EndpointSource));
   for (const [path, methods] of Object.entries(services)) {
     const service = path.split(".").at(-1)!;

@@ -20,9 +20,9 @@ const { AuthEnableRequest, AuthenticateRequest, MemberPromoteRequest } = etcdser
 async function enableAuth({ client }: ClusterMember): Promise<{ root: string; ann: string }> {
   const nobody = new UserClient(client);
   await addUsers(nobody, { root: [], ann: [] });
-  await nobody.ask(AuthEnable, AuthEnableRequest.create());
+  await nobody.request(AuthEnable, AuthEnableRequest.create());
   const logIn = async (name: string): Promise<string> =>
-    (await client.ask(Authenticate, AuthenticateRequest.create({ name, password: name }))).token;
+    (await client.request(Authenticate, AuthenticateRequest.create({ name, password: name }))).token;
   return { root: await logIn("root"), ann: await logIn("ann") };
 }
 
@@ -83,7 +83,7 @@ test("a learner is promoted only for an administrator, also through a follower",
     assert.match(await post({ Authorization: ann }), /permission denied/);
     const request = MemberPromoteRequest.create({ id: learner.id });
     const promoted = await eventually("the learner is promoted", () =>
-      new UserClient(follower.client, root).ask(MemberPromote, request),
+      new UserClient(follower.client, root).request(MemberPromote, request),
     );
     assert.equal(promoted.members.find(({ id }) => id === learner.id)?.isLearner, false);
   });
@@ -117,7 +117,7 @@ test("upstream members and the appliance accept each other's forwarded promotion
     assert.match(await new UserClient(own.client, root).try(MemberPromote, unknownId), notFound);
     const { MoveLeader } = services["etcdserverpb.Maintenance"];
     const move = etcdserverpb.MoveLeaderRequest.create({ targetId: own.id });
-    await new UserClient(upstream.client, root).ask(MoveLeader, move);
+    await new UserClient(upstream.client, root).request(MoveLeader, move);
     assert.match(await new UserClient(upstream.client, root).try(MemberPromote, unknownId), notFound);
   });
 });

@@ -62,7 +62,7 @@ interface Operation {
   /** First release of upstream etcd that checks it; earlier ones allow everybody, or do not know the request. */
   readonly sinceMinor?: number;
   readonly spans: readonly Span[];
-  ask(user: UserClient, span: Span): Promise<Verdict>;
+  send(user: UserClient, span: Span): Promise<Verdict>;
 }
 
 const value = Buffer.from("value");
@@ -85,55 +85,58 @@ async function watch(user: UserClient, span: Span): Promise<Verdict> {
 }
 
 const operations: Readonly<Record<string, Operation>> = {
-  "a range": { ...reads, ask: (user, span) => user.try(KV.Range, range(span)) },
-  "a serializable range": { ...reads, ask: (user, span) => user.try(KV.Range, { ...range(span), serializable: true }) },
+  "a range": { ...reads, send: (user, span) => user.try(KV.Range, range(span)) },
+  "a serializable range": {
+    ...reads,
+    send: (user, span) => user.try(KV.Range, { ...range(span), serializable: true }),
+  },
   "a range that only counts": {
     ...reads,
-    ask: (user, span) => user.try(KV.Range, { ...range(span), countOnly: true }),
+    send: (user, span) => user.try(KV.Range, { ...range(span), countOnly: true }),
   },
   "a streamed range": {
     ...reads,
     sinceMinor: 7,
-    ask: async ({ client, options }, span) => toVerdict(await client.collect(KV.RangeStream, range(span), options)),
+    send: async ({ client, options }, span) => toVerdict(await client.collect(KV.RangeStream, range(span), options)),
   },
-  "a watch": { ...reads, sinceMinor: 5, ask: watch },
-  "a put": { ...writes, ask: (user, span) => user.try(KV.Put, put(span)) },
+  "a watch": { ...reads, sinceMinor: 5, send: watch },
+  "a put": { ...writes, send: (user, span) => user.try(KV.Put, put(span)) },
   "a put with prev_kv": {
     ...readsAndWrites,
-    ask: (user, span) => user.try(KV.Put, { ...put(span), prevKv: true }),
+    send: (user, span) => user.try(KV.Put, { ...put(span), prevKv: true }),
   },
-  "a deletion": { ...writes, spans: asked, ask: (user, span) => user.try(KV.DeleteRange, deletion(span)) },
+  "a deletion": { ...writes, spans: asked, send: (user, span) => user.try(KV.DeleteRange, deletion(span)) },
   "a deletion with prev_kv": {
     ...readsAndWrites,
     spans: asked,
-    ask: (user, span) => user.try(KV.DeleteRange, { ...deletion(span), prevKv: true }),
+    send: (user, span) => user.try(KV.DeleteRange, { ...deletion(span), prevKv: true }),
   },
-  "a comparison": { ...reads, ask: txn((span) => TxnRequest.create({ compare: [Compare.create(buffers(span))] })) },
-  "a range in a transaction": { ...reads, ask: txn((span) => inTxn({ requestRange: range(span) })) },
+  "a comparison": { ...reads, send: txn((span) => TxnRequest.create({ compare: [Compare.create(buffers(span))] })) },
+  "a range in a transaction": { ...reads, send: txn((span) => inTxn({ requestRange: range(span) })) },
   "a range in the branch that is not taken": {
     ...reads,
-    ask: txn((span) => TxnRequest.create({ failure: [RequestOp.create({ requestRange: range(span) })] })),
+    send: txn((span) => TxnRequest.create({ failure: [RequestOp.create({ requestRange: range(span) })] })),
   },
-  "a put in a transaction": { ...writes, ask: txn((span) => inTxn({ requestPut: put(span) })) },
+  "a put in a transaction": { ...writes, send: txn((span) => inTxn({ requestPut: put(span) })) },
   "a put with prev_kv in a transaction": {
     ...readsAndWrites,
     sinceMinor: 5,
-    ask: txn((span) => inTxn({ requestPut: { ...put(span), prevKv: true } })),
+    send: txn((span) => inTxn({ requestPut: { ...put(span), prevKv: true } })),
   },
   "a deletion in a transaction": {
     ...writes,
     spans: asked,
-    ask: txn((span) => inTxn({ requestDeleteRange: deletion(span) })),
+    send: txn((span) => inTxn({ requestDeleteRange: deletion(span) })),
   },
   "a range in a transaction within another": {
     ...reads,
     sinceMinor: 5,
-    ask: txn((span) => inTxn({ requestTxn: inTxn({ requestRange: range(span) }) })),
+    send: txn((span) => inTxn({ requestTxn: inTxn({ requestRange: range(span) }) })),
   },
   "a put in a transaction within two others": {
     ...writes,
     sinceMinor: 5,
-    ask: txn((span) => inTxn({ requestTxn: inTxn({ requestTxn: inTxn({ requestPut: put(span) }) }) })),
+    send: txn((span) => inTxn({ requestTxn: inTxn({ requestTxn: inTxn({ requestPut: put(span) }) }) })),
   },
 };
 
@@ -145,11 +148,11 @@ test("what users may do follows from their permissions alone, as in upstream etc
   t.after(() => {
     for (const { client } of Object.values(served)) client.close();
   });
-  for (const [what, { needs, sinceMinor = 0, spans, ask }] of Object.entries(operations)) {
+  for (const [what, { needs, sinceMinor = 0, spans, send }] of Object.entries(operations)) {
     const isComparable = upstreamMinor() >= sinceMinor;
     for (const [name, grants] of Object.entries(users)) {
       const askedOf = (side: "subject" | "upstream") =>
-        Promise.all(spans.map((span) => ask(served[side].as(name), span)));
+        Promise.all(spans.map((span) => send(served[side].as(name), span)));
       const [subject, upstream] = await Promise.all([
         askedOf("subject"),
         isComparable ? askedOf("upstream") : undefined,

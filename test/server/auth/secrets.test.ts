@@ -39,11 +39,11 @@ test("no password and no token is written anywhere", async (t) => {
   t.after(() => client.close());
   const [secret, wrongPassword] = ["Sesame-and-so-on", "Caraway-and-so-on"];
   const change = AuthUserChangePasswordRequest.create({ name: "plain", password: secret });
-  await as("root").ask(UserChangePassword, change);
+  await as("root").request(UserChangePassword, change);
   const wrong = AuthenticateRequest.create({ name: "plain", password: wrongPassword });
   assert.match(toVerdict(await client.call(Authenticate, wrong)), /authentication failed/);
   const user = await logIn(client, "plain", secret);
-  await user.ask(Status, StatusRequest.create());
+  await user.request(Status, StatusRequest.create());
   const { token } = user.options.metadata as { readonly token: string };
   // The WAL has hashes in base64. The backend has them in the clear, after its next commit.
   await eventually("the backend has hashes", async () => (await readAllFiles(server.dataDir)).includes("$2a$04$"));

@@ -28,16 +28,16 @@ test("a token works on every member at once, and on none after its user is delet
     const clients = cluster.members.map(({ client }) => client);
     const nobody = new UserClient(clients[0]!);
     await addUsers(nobody, { root: [], ann: [{ kind: "READ", key: "a" }] });
-    await nobody.ask(AuthEnable, AuthEnableRequest.create());
+    await nobody.request(AuthEnable, AuthEnableRequest.create());
     const range = RangeRequest.create({ key: Buffer.from("a"), serializable: true });
     for (let round = 0; round < 30; round++) {
       const { options } = await logIn(clients[round % 3]!, "ann");
       const next = clients[(round + 1) % 3]!;
-      await next.ask(Range, range, options);
+      await next.request(Range, range, options);
     }
     const ann = await logIn(clients[0]!, "ann");
     const root = await logIn(clients[1]!, "root");
-    await root.ask(UserDelete, AuthUserDeleteRequest.create({ name: "ann" }));
+    await root.request(UserDelete, AuthUserDeleteRequest.create({ name: "ann" }));
     for (const client of clients) {
       const outcome = await client.call(Range, { ...range, serializable: false }, ann.options);
       assert.ok(outcome.kind === "failed" && outcome.error.code === 16);
@@ -107,7 +107,7 @@ for (const [method, makeKeys] of Object.entries(keyMakers)) {
       [appliance!, theirs!],
       [theirs!, appliance!],
     ] as const) {
-      await to.client.ask(Put, put, from.as("ann").options);
+      await to.client.request(Put, put, from.as("ann").options);
     }
     assert.equal(await new UserClient(appliance!.client, "a.b.c").try(Put, put), invalid);
   });
@@ -126,10 +126,10 @@ test("with tokens disabled nobody gets one, and everything else is unchanged", a
   t.after(() => client.close());
   const nobody = new UserClient(client);
   await addUsers(nobody, { root: [] });
-  await nobody.ask(AuthEnable, AuthEnableRequest.create());
+  await nobody.request(AuthEnable, AuthEnableRequest.create());
   const request = AuthenticateRequest.create({ name: "root", password: "root" });
-  assert.equal((await client.ask(Authenticate, request)).token, "");
-  const { enabled } = await nobody.ask(AuthStatus, AuthStatusRequest.create());
+  assert.equal((await client.request(Authenticate, request)).token, "");
+  const { enabled } = await nobody.request(AuthStatus, AuthStatusRequest.create());
   assert.equal(enabled, true);
   const put = PutRequest.create({ key: Buffer.from("a") });
   assert.equal(await new UserClient(client, "abc.1").try(Put, put), invalid);
@@ -144,9 +144,9 @@ test("a JWT expires with a change of users, for every request and on every membe
     const [follower] = await cluster.followers();
     const nobody = new UserClient(leader.client);
     await addUsers(nobody, { root: [], ann: [] });
-    await nobody.ask(AuthEnable, AuthEnableRequest.create());
+    await nobody.request(AuthEnable, AuthEnableRequest.create());
     const [root, ann] = [await logIn(leader.client, "root"), await logIn(leader.client, "ann")];
-    await root.ask(UserDelete, AuthUserDeleteRequest.create({ name: "ann" }));
+    await root.request(UserDelete, AuthUserDeleteRequest.create({ name: "ann" }));
 
     const { AuthDisable, UserAdd, UserList } = services["etcdserverpb.Auth"];
     const { LeaseGrant, LeaseLeases } = services["etcdserverpb.Lease"];
@@ -171,7 +171,7 @@ test("a JWT expires with a change of users, for every request and on every membe
 
     // The old token does not prevent a new login.
     const login = AuthenticateRequest.create({ name: "root", password: "root" });
-    const { token } = await root.ask(Authenticate, login);
+    const { token } = await root.request(Authenticate, login);
     assert.equal(await new UserClient(follower!.client, token).try(UserAdd, eve), "allowed");
     const [etcdctl, ...first] = ownCommand("etcdctl");
     const flags = ["--endpoints", follower!.endpoint, "--user", "root:root"];
@@ -189,13 +189,13 @@ test("the client keeps a lease alive after its JWT has expired", async (t) => {
   t.after(() => users.client.close());
   const { LeaseGrant } = services["etcdserverpb.Lease"];
   const root = users.as("root");
-  const grant = () => root.ask(LeaseGrant, etcdserverpb.LeaseGrantRequest.create({ ttl: 600n }));
+  const grant = () => root.request(LeaseGrant, etcdserverpb.LeaseGrantRequest.create({ ttl: 600n }));
   const [first, second] = [await grant(), await grant()];
   const credentials = { user: "root", password: "root" };
   const client = new Client({ endpoints: [server.endpoint], credentials });
   t.after(() => client.close());
   assert.equal((await client.keepAlive(first.id).next()).value?.ttl, 600n);
-  await root.ask(UserDelete, AuthUserDeleteRequest.create({ name: "ann" }));
+  await root.request(UserDelete, AuthUserDeleteRequest.create({ name: "ann" }));
   // Sent on the open stream, whose token is from before the change.
   assert.equal((await client.keepAlive(second.id).next()).value?.ttl, 600n);
 });

@@ -27,7 +27,7 @@ const put = (key: string, value = "v") =>
 
 async function fill({ client }: ClusterMember, keys: number, value: string): Promise<void> {
   for (let from = 10_000; from < 10_000 + keys; from += 100) {
-    await client.ask(Txn, txnOf(...times(100, (n) => put(`app/${from + n}`, value))));
+    await client.request(Txn, txnOf(...times(100, (n) => put(`app/${from + n}`, value))));
   }
 }
 
@@ -37,7 +37,7 @@ async function errorOf(call: ReturnType<ClusterMember["client"]["call"]>): Promi
 }
 
 async function count({ client }: ClusterMember, key: string): Promise<number> {
-  return (await client.ask(Range, RangeRequest.create({ key: Buffer.from(key) }))).count;
+  return (await client.request(Range, RangeRequest.create({ key: Buffer.from(key) }))).count;
 }
 
 test("after a restart, a transaction deletes keys and reads the next one from disk", () =>
@@ -48,7 +48,7 @@ test("after a restart, a transaction deletes keys and reads the next one from di
     await cluster.ready();
     const requestDeleteRange = DeleteRangeRequest.create({ ...prefix, rangeEnd: Buffer.from("app/10100") });
     const request = txnOf(RequestOp.create({ requestDeleteRange }), get({ limit: 1n }));
-    const { responses } = await cluster.members[0]!.client.ask(Txn, request);
+    const { responses } = await cluster.members[0]!.client.request(Txn, request);
     assert.equal(String(responses[1]?.responseRange?.kvs[0]?.key), "app/10100");
     await agreement(cluster.members);
   }));

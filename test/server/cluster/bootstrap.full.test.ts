@@ -37,16 +37,16 @@ async function startService(t: TestContext): Promise<ClusterMember> {
 
 async function put(member: ClusterMember, key: string, value: string): Promise<void> {
   const request = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
-  await member.client.ask(Put, request);
+  await member.client.request(Put, request);
 }
 
 async function get(member: ClusterMember, key: string): Promise<string | undefined> {
-  const response = await member.client.ask(Range, RangeRequest.create({ key: Buffer.from(key) }));
+  const response = await member.client.request(Range, RangeRequest.create({ key: Buffer.from(key) }));
   return response.kvs[0]?.value.toString();
 }
 
 async function namesOf(member: ClusterMember): Promise<string[]> {
-  const { members } = await member.client.ask(MemberList, MemberListRequest.create({}));
+  const { members } = await member.client.request(MemberList, MemberListRequest.create({}));
   return members.map(({ name }) => name).sort();
 }
 
@@ -109,7 +109,7 @@ test("a founder with only itself in --initial-cluster does not start an empty cl
   await founder.ready();
   const second = await create(t, "appliance", "second");
   const peerUrls = [second.initialEntry.split("=")[1]!];
-  await founder.client.ask(MemberAdd, MemberAddRequest.create({ peerUrls }));
+  await founder.client.request(MemberAdd, MemberAddRequest.create({ peerUrls }));
   const entries = `${founder.initialEntry},${second.initialEntry}`;
   second.start(["--initial-cluster", entries, "--initial-cluster-state", "existing"]);
   await second.ready();
@@ -170,7 +170,7 @@ test("the last member of a lost cluster continues alone, and others may join it"
     assert.equal(await get(last!, "later"), "1");
     const next = await create(t, "appliance", "next");
     const added = MemberAddRequest.create({ peerUrls: [next.peerUrl] });
-    await last!.client.ask(MemberAdd, added);
+    await last!.client.request(MemberAdd, added);
     const entries = `${last!.initialEntry},${next.initialEntry}`;
     next.start(["--initial-cluster", entries, "--initial-cluster-state", "existing"]);
     await next.ready();
@@ -188,7 +188,10 @@ test("a member moves to another address and the others find it there", async (t)
     member!.start([...urls, "--initial-advertise-peer-urls", place.peerUrl, ...stableElections]);
     await member!.logShows(/knows this member by other peer URLs.*member update/, 0);
     const leader = await cluster.leader();
-    await leader.client.ask(MemberUpdate, MemberUpdateRequest.create({ id: member!.id, peerUrls: [place.peerUrl] }));
+    await leader.client.request(
+      MemberUpdate,
+      MemberUpdateRequest.create({ id: member!.id, peerUrls: [place.peerUrl] }),
+    );
     await put(leader, "moved", "1");
     await cluster.hasCaughtUp(member!);
     const { leader: known } = await statusOf(member!);

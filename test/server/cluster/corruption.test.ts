@@ -25,7 +25,7 @@ const right = "the right value";
 const wrong = "the wrong value";
 
 async function put({ client }: ClusterMember, key: string, value: string): Promise<void> {
-  await client.ask(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
+  await client.request(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
 }
 
 /** Two members of the appliance and an upstream member, which is `corrupt`. */
@@ -57,7 +57,7 @@ async function withCorruptMember(
 
 async function corruptAlarms({ client }: ClusterMember): Promise<readonly bigint[]> {
   const request = AlarmRequest.create({ action: AlarmAction.GET, alarm: AlarmType.CORRUPT });
-  return (await client.ask(Alarm, request)).alarms.map(({ memberId }) => memberId);
+  return (await client.request(Alarm, request)).alarms.map(({ memberId }) => memberId);
 }
 
 test("a leader that compares data periodically raises the alarm for a member with different data", async (t) => {
@@ -95,9 +95,9 @@ test("members with the same data pass every check, also after compactions", asyn
         await cluster.moveLeader(leader);
         const from = leader.logEnd;
         for (let n = 0; n < 10; n++) await put(two, `key${n % 3}`, `${leader.name} ${n}`);
-        const { header } = await two.client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
+        const { header } = await two.client.request(Put, PutRequest.create({ key: Buffer.from("k") }));
         const revision = BigInt(header!.revision - 2);
-        await two.client.ask(Compact, CompactionRequest.create({ revision }));
+        await two.client.request(Compact, CompactionRequest.create({ revision }));
         await leader.logShows(/finished peer corruption check/, from);
         if (leader === one) await leader.logShows(/finished compaction hash check/, from);
       }

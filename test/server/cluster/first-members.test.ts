@@ -30,9 +30,9 @@ async function startWithoutLast(t: TestContext, kinds: readonly MemberKind[], fl
   const [first, late] = [members[0]!, members.at(-1)!];
   for (const member of members.slice(0, -1)) member.start(args);
   for (const member of members.slice(0, -1)) await member.ready();
-  await first.client.ask(UserAdd, AuthUserAddRequest.create({ name: "root", password }));
+  await first.client.request(UserAdd, AuthUserAddRequest.create({ name: "root", password }));
   const grant = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });
-  await first.client.ask(UserGrantRole, grant);
+  await first.client.request(UserGrantRole, grant);
   const startLate = async (): Promise<void> => {
     late.start(args);
     await late.ready();
@@ -60,11 +60,11 @@ test("an upstream member that starts late can apply the log, which has no passwo
   await startLate();
   for (const { client, name } of members) {
     await eventually(`member ${name} knows the client URLs of all`, async () => {
-      const listed = (await client.ask(MemberList, MemberListRequest.create())).members;
+      const listed = (await client.request(MemberList, MemberListRequest.create())).members;
       return listed.every(({ clientUrls }) => clientUrls.length > 0);
     });
   }
-  await late.client.ask(AuthEnable, AuthEnableRequest.create());
+  await late.client.request(AuthEnable, AuthEnableRequest.create());
   assert.equal(await logsIn(first, password), true);
   assert.equal(await logsIn(late, ""), false);
   assert.equal(await logsIn(late, password), upstreamMinor() > 4);
@@ -75,7 +75,7 @@ test("a password is in the clear only if a running member of 3.4 needs it", asyn
   const { members, first } = await startWithoutLast(t, ["appliance", "upstream", "appliance"]);
   const upstream = members[1]!;
   assert.equal(await hasClearPassword(first), upstreamMinor() === 4);
-  await upstream.client.ask(AuthEnable, AuthEnableRequest.create());
+  await upstream.client.request(AuthEnable, AuthEnableRequest.create());
   assert.equal(await logsIn(upstream, password), true);
 });
 

@@ -36,11 +36,11 @@ class Tour {
   /** Runs a command and records its output, with sorted lines, as members are listed by ID. */
   async step(command: string, ...endpoints: readonly ClusterMember[]): Promise<string> {
     const { stdout, stderr, exit } = await this.#run(command, endpoints);
-    const said = [...stdout.split("\n"), ...stderr.split("\n")]
+    const output = [...stdout.split("\n"), ...stderr.split("\n")]
       .filter((line) => line !== "" && !line.startsWith("{"))
       .map((line) => this.#masked(line))
       .sort();
-    this.lines.push(`$ ${this.#masked(command)}`, ...said, `exit ${exit}`);
+    this.lines.push(`$ ${this.#masked(command)}`, ...output, `exit ${exit}`);
     return stdout;
   }
 
@@ -51,8 +51,8 @@ class Tour {
   async #run(command: string, endpoints: readonly ClusterMember[]) {
     for (let attempt = 1; ; attempt++) {
       const addresses = endpoints.map(({ endpoint }) => endpoint);
-      const said = await this.#cluster.etcdctl(command.split(" "), addresses);
-      if (attempt === 5 || !said.stderr.includes("Error: EOF")) return said;
+      const output = await this.#cluster.etcdctl(command.split(" "), addresses);
+      if (attempt === 5 || !output.stderr.includes("Error: EOF")) return output;
     }
   }
 
@@ -120,13 +120,13 @@ async function changeAnnounced(
   }: { readonly cluster: Cluster; readonly leader: ClusterMember; readonly first: ClusterMember },
 ): Promise<void> {
   // Always the same member is used, as another one may not know yet what this one has done.
-  const ask = (command: string) => cluster.etcdctl(command.split(" "), [first.endpoint]);
+  const send = (command: string) => cluster.etcdctl(command.split(" "), [first.endpoint]);
   // Voters count as connected after five seconds.
   await eventually("a member can be added", async () => {
-    return (await ask("member add probe --peer-urls http://x:1")).exit === 0;
+    return (await send("member add probe --peer-urls http://x:1")).exit === 0;
   });
-  await ask(`member remove ${await unstartedId(cluster, first)}`);
-  await ask(`member add learner --learner --peer-urls ${nowhere(1)}`);
+  await send(`member remove ${await unstartedId(cluster, first)}`);
+  await send(`member add learner --learner --peer-urls ${nowhere(1)}`);
   const id = await unstartedId(cluster, first);
   tour.nameId("announced", id);
   await tour.step("member list", first);
@@ -144,15 +144,15 @@ async function changeAnnounced(
   await tour.step(`member remove ${id}`, first);
   // Other upstream members do not understand this error from the leader, and repeat the request.
   await tour.step(`member promote ${id}`, leader);
-  await ask(`member add voter --peer-urls ${nowhere(3)}`);
+  await send(`member add voter --peer-urls ${nowhere(3)}`);
   const voter = await unstartedId(cluster, first);
   tour.nameId("voter", voter);
   await tour.step("member list", first);
   // A quorum of the larger cluster is connected. Members of 3.4 require all voters.
   if (upstreamMinor() > 4) {
-    const other = await ask(`member add other --peer-urls ${nowhere(4)}`);
+    const other = await send(`member add other --peer-urls ${nowhere(4)}`);
     tour.lines.push(`another voter: exit ${other.exit}`);
-    await ask(`member remove ${/Member +([0-9a-f]+) added/.exec(other.stdout)?.[1]}`);
+    await send(`member remove ${/Member +([0-9a-f]+) added/.exec(other.stdout)?.[1]}`);
   }
   await tour.step(`member update ${voter} --peer-urls ${nowhere(5)},${nowhere(4)}`, first);
   await tour.step("member list", first);

@@ -62,8 +62,8 @@ test("a member that serves plain HTTP to the network logs that once", async () =
   const client = `0.0.0.0:${await reservePort()}`;
   const place = { client, peer: await freeAddress(), launcher: [] };
   await Cluster.with({ members: [{ kind: "appliance", place }], args: relaxedTimeouts }, async (cluster) => {
-    const said = findWarnings(cluster.members[0]!).map(({ level, msg }) => `${level} ${msg}`);
-    assert.deepEqual(said, [`warn ${plainListenersMessage}`]);
+    const output = findWarnings(cluster.members[0]!).map(({ level, msg }) => `${level} ${msg}`);
+    assert.deepEqual(output, [`warn ${plainListenersMessage}`]);
   });
 });
 
@@ -76,8 +76,8 @@ test("three members start together and work without a warning, and each stops wi
     for (const member of [...cluster.members]) {
       await member.stop();
       // Only the loss of another member is worth a warning, and all that was logged.
-      const said = findWarnings(member).filter(({ about }) => !gone.has(about));
-      assert.deepEqual(said, [], member.name);
+      const output = findWarnings(member).filter(({ about }) => !gone.has(about));
+      assert.deepEqual(output, [], member.name);
       gone.add(member.id.toString(16));
     }
   });

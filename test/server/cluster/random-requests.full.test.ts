@@ -108,7 +108,7 @@ test(`an upstream member and appliances apply random requests as the model does 
     await agreement(cluster.members);
     const everything = etcdserverpb.RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) });
     for (const { client, name } of cluster.members) {
-      const { header, kvs } = await client.ask(Range, everything);
+      const { header, kvs } = await client.request(Range, everything);
       assert.equal(header?.revision, model.revision, name);
       assert.deepEqual(kvs.map(keyValueLine), model.keyValues.map(keyValueLine), name);
     }

@@ -36,14 +36,14 @@ test("a learner's error has the code of the cluster version, and clients fail ov
   await Cluster.with({ members: [appliance] }, async (cluster) => {
     const voter = await cluster.leader();
     const learner = await cluster.add(appliance, { learner: true });
-    const lease = await voter.client.ask(LeaseGrant, LeaseGrantRequest.create({ ttl: 600n }));
+    const lease = await voter.client.request(LeaseGrant, LeaseGrantRequest.create({ ttl: 600n }));
     for (const [minor, code] of [
       [7, 9],
       [6, 9],
       [5, 14],
     ] as const) {
       const downgrade = DowngradeRequest.create({ action: DowngradeAction.ENABLE, version: `3.${minor}` });
-      if (minor < 7) await voter.client.ask(Downgrade, downgrade);
+      if (minor < 7) await voter.client.request(Downgrade, downgrade);
       await waitForClusterVersion(cluster, `3.${minor}.0`);
       const rejected = { kind: "failed", error: { code, details: "etcdserver: rpc not supported for learner" } };
       assert.deepEqual(await learner.client.call(Put, put), rejected);
@@ -54,7 +54,7 @@ test("a learner's error has the code of the cluster version, and clients fail ov
       if (minor === 6) continue;
 
       const proxied = await startGrpcProxy(t, [learner, voter]);
-      await proxied.ask(Put, put);
+      await proxied.request(Put, put);
       assert.equal((await proxied.exchange(Watch, watch)).kind, "answered");
       const renewal = await proxied.exchange(LeaseKeepAlive, LeaseKeepAliveRequest.create({ id: lease.id }));
       assert.equal(renewal.kind === "answered" && renewal.response.ttl, 600n);

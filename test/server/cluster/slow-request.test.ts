@@ -15,7 +15,7 @@ test("fifty slow puts are one log line, which says what they waited for", async 
     const leader = await cluster.leader();
     const from = leader.logEnd;
     const request = PutRequest.create({ key: Buffer.from("k"), value: Buffer.from("v") });
-    for (let put = 0; put < puts; put++) await leader.client.ask(Put, request);
+    for (let put = 0; put < puts; put++) await leader.client.request(Put, request);
     await leader.logShows(/"request stats".*KV\/Put/, from);
     await leader.stop();
     const lines = leader.log

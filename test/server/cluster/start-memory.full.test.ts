@@ -17,6 +17,6 @@ test("the entries that a start has read are freed when raft drops them", () =>
     member.start();
     await member.ready();
     await put(member, ["key", ""]);
-    const bytes = Number(await member.ask("buffers"));
+    const bytes = Number(await member.request("buffers"));
     assert.ok(bytes < 25_000_000, `${bytes} bytes are in buffers`);
   }));

@@ -20,14 +20,14 @@ type Action = keyof typeof DowngradeAction;
 async function downgrade({ client }: ClusterMember, action: Action, version = ""): Promise<string> {
   const request = DowngradeRequest.create({ action: DowngradeAction[action], version });
   try {
-    return (await client.ask(Downgrade, request)).version;
+    return (await client.request(Downgrade, request)).version;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
 }
 
 async function put({ client }: ClusterMember, key: string): Promise<void> {
-  await client.ask(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from("value") }));
+  await client.request(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from("value") }));
 }
 
 async function withUpstream(t: TestContext, work: () => Promise<void>): Promise<void> {

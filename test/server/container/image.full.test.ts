@@ -40,8 +40,8 @@ const composed = Object.entries(compose.services);
 function build(name: string): string {
   const out = join(work, name);
   const args = ["scripts/image.ts", "--arch", architecture, "--compression", "none", "--out", out];
-  const said = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" });
-  return join(repository, said.split(" ")[0]!);
+  const output = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" });
+  return join(repository, output.split(" ")[0]!);
 }
 const architecture = process.arch === "x64" ? "amd64" : "arm64";
 let archive = "";
@@ -189,7 +189,7 @@ test("the command of upstream's tutorial works, with another user's directory an
   const upstream = await startUpstreamEtcd(t);
   const client = new EtcdClient(new URL(upstream.clientUrl).host);
   const greeting = { key: Buffer.from("greeting"), value: Buffer.from("from upstream") };
-  await client.ask(services["etcdserverpb.KV"].Put, etcdserverpb.PutRequest.create(greeting));
+  await client.request(services["etcdserverpb.KV"].Put, etcdserverpb.PutRequest.create(greeting));
   client.close();
   await killAndWait(upstream.child, "SIGTERM");
   const directory = upstream.dataDir;

@@ -82,7 +82,7 @@ class Target {
   }
 
   async memoryBytes(): Promise<number> {
-    return (await this.server.ask("memory")) as number;
+    return (await this.server.request("memory")) as number;
   }
 
   async residentBytes(): Promise<number> {

@@ -66,8 +66,8 @@ test("random requests to every port cause no internal error", async (t) => {
 
   const inputs = new Inputs(new SeededRandom(seed));
   const [grpc, json, http] = [() => inputs.grpc(), () => inputs.json(), () => inputs.http(clientPaths)];
-  const clusterId = (await proxy.client.ask(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }))).header!
-    .clusterId;
+  const clusterId = (await proxy.client.request(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") })))
+    .header!.clusterId;
   const peer = (): FuzzRequest => {
     const request = inputs.http(peerPaths);
     return {
@@ -98,7 +98,7 @@ test("random requests to every port cause no internal error", async (t) => {
   const { client, as } = await startUsers(server.endpoint, { fuzzer: everything });
   t.after(() => client.close());
   await fuzz([["authorization", as("fuzzer").options.metadata!.token!]]);
-  await as("root").ask(services["etcdserverpb.Auth"].AuthDisable, etcdserverpb.AuthDisableRequest.create());
+  await as("root").request(services["etcdserverpb.Auth"].AuthDisable, etcdserverpb.AuthDisableRequest.create());
   await fuzz([]);
 
   const logs = [server.logTail, proxy.log, readonly.log, grpcProxy.process.log.text, gateway.process.log.text];
@@ -111,7 +111,7 @@ test("random requests to every port cause no internal error", async (t) => {
   for (const endpoint of [server.endpoint, proxy.endpoint, readonly.endpoint, grpcProxy.address, gateway.address]) {
     const reader = new EtcdClient(endpoint);
     t.after(() => reader.close());
-    await reader.ask(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }));
+    await reader.request(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }));
   }
   const pages = [
     `${metrics}/metrics`,
@@ -154,7 +154,7 @@ async function startDisposable(t: TestContext) {
 
 test("random alarms, downgrades and defragmentations between writes cause no internal error", async (t) => {
   const { client, fuzz } = await startDisposable(t);
-  const { header } = await client.ask(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }));
+  const { header } = await client.request(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }));
   const valid = { validTexts: ["3.6", "3.6.0", "3.7.0", "3.5"], validNumbers: [header!.memberId, 1n, 2n] };
   await fuzz({ methods: /^(Downgrade|Defragment|Put|Txn|Compact)$/, ...valid });
   await fuzz({ methods: /^(Alarm|Downgrade|Defragment|Put|LeaseGrant|Status)$/, ...valid });
@@ -172,7 +172,7 @@ test("random membership changes cause no internal error", async (t) => {
   const { client, fuzz } = await startDisposable(t);
   const startPeer = () => listen(t, (socket) => socket.destroy());
   const validTexts = await Promise.all([startPeer(), startPeer(), startPeer()]);
-  const { members } = await client.ask(
+  const { members } = await client.request(
     services["etcdserverpb.Cluster"].MemberAdd,
     etcdserverpb.MemberAddRequest.create({ peerUrls: [await startPeer()], isLearner: true }),
   );

@@ -16,10 +16,10 @@ test("no large request blocks the event loop", async (t) => {
   t.after(() => server.stop());
   const client = new GrpcClient(server.endpoint);
   t.after(() => client.close());
-  await server.ask("worst hold of the start");
+  await server.request("worst hold of the start");
   for (const { what, run } of longRequests(keys)) {
     await run(client);
-    const heldMs = (await server.ask("worst hold")) as number;
+    const heldMs = (await server.request("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
     assert.ok(heldMs < blockedMsMax, `${what} blocked it for ${heldMs} ms`);
   }

@@ -36,15 +36,15 @@ test("large JSON does not block the event loop", async (t) => {
   const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
   const server = await TestServer.start("appliance", [], { nodeArgs: ["--import", monitor] });
   t.after(() => server.stop());
-  const ask = (path: string, body: string) => requestJson(server.endpoint, { path: `/v3/${path}`, body });
-  for (let from = 0; from < keys; from += keysPerTransaction) await ask("kv/txn", puts(from));
+  const send = (path: string, body: string) => requestJson(server.endpoint, { path: `/v3/${path}`, body });
+  for (let from = 0; from < keys; from += keysPerTransaction) await send("kv/txn", puts(from));
   // The first time, code is compiled.
-  for (const [, path, body] of requests) await ask(path, body);
-  await server.ask("worst hold of the start");
+  for (const [, path, body] of requests) await send(path, body);
+  await server.request("worst hold of the start");
   for (const [what, path, body, wanted] of requests) {
-    const { status } = await ask(path, body);
+    const { status } = await send(path, body);
     assert.equal(status, wanted, what);
-    const heldMs = (await server.ask("worst hold")) as number;
+    const heldMs = (await server.request("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
     assert.ok(heldMs < blockedMsMax, `${what} blocked it for ${heldMs} ms`);
   }

@@ -31,9 +31,9 @@ async function damageLog(member: ClusterMember, text = "right"): Promise<void> {
 
 async function enableUsers({ client }: ClusterMember): Promise<void> {
   const { AuthEnable, UserAdd, UserGrantRole } = services["etcdserverpb.Auth"];
-  await client.ask(UserAdd, etcdserverpb.AuthUserAddRequest.create({ name: "root", password: "secret" }));
-  await client.ask(UserGrantRole, etcdserverpb.AuthUserGrantRoleRequest.create({ user: "root", role: "root" }));
-  await client.ask(AuthEnable, etcdserverpb.AuthEnableRequest.create());
+  await client.request(UserAdd, etcdserverpb.AuthUserAddRequest.create({ name: "root", password: "secret" }));
+  await client.request(UserGrantRole, etcdserverpb.AuthUserGrantRoleRequest.create({ user: "root", role: "root" }));
+  await client.request(AuthEnable, etcdserverpb.AuthEnableRequest.create());
 }
 
 test("members that differ raise the alarm, until a third one decides", async () => {

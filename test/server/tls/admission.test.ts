@@ -43,7 +43,7 @@ test("allowed names and CRLs admit the same clients and peers as upstream etcd",
   const outcomes = (kind: "appliance" | "upstream") =>
     Cluster.with({ members: [{ kind, tls }], args }, async ({ members: [member] }) => {
       const ca = await readFile(caFile);
-      const ask = async (url: string, all: readonly IssuedFiles[]) => {
+      const send = async (url: string, all: readonly IssuedFiles[]) => {
         const { hostname: host, port } = new URL(url);
         const served: boolean[] = [];
         for (const { cert, key } of all) {
@@ -52,7 +52,7 @@ test("allowed names and CRLs admit the same clients and peers as upstream etcd",
         }
         return served;
       };
-      return { clients: await ask(member!.clientUrl, clients), members: await ask(member!.peerUrl, members) };
+      return { clients: await send(member!.clientUrl, clients), members: await send(member!.peerUrl, members) };
     });
   const [appliance, upstream] = await Promise.all([outcomes("appliance"), outcomes("upstream")]);
   assert.deepEqual(appliance, upstream);

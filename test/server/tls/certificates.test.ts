@@ -89,7 +89,7 @@ test("an expired CA next to its successor is harmless, and a client may send a T
     const files = ["-cert", tls.cert, "-key", tls.key, "-CAfile", ca.caFile];
     const client = spawn("openssl", ["s_client", "-connect", member!.endpoint, ...files]);
     t.after(() => client.kill());
-    const ask = (): void => {
+    const send = (): void => {
       client.stdin.write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n");
     };
     const isAnswered = async (): Promise<void> => {
@@ -98,11 +98,11 @@ test("an expired CA next to its successor is harmless, and a client may send a T
         text += chunk;
       }
     };
-    ask();
+    send();
     await isAnswered();
     // A line with K sends a KeyUpdate and requests one from the server.
     client.stderr.on("data", (chunk) => {
-      if (String(chunk).includes("KEYUPDATE")) ask();
+      if (String(chunk).includes("KEYUPDATE")) send();
     });
     client.stdin.write("K\n");
     await isAnswered();

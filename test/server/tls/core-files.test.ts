@@ -53,7 +53,7 @@ test("a core file has no password, token or private key", async (t) => {
   await member.ready();
   const admin = new UserClient(member.client);
   await addUsers(admin, { root: [], [user]: [] });
-  await admin.ask(Auth.AuthEnable, AuthEnableRequest.create());
+  await admin.request(Auth.AuthEnable, AuthEnableRequest.create());
   const written = isWrittenInPlace ? 1 : 0;
   const clean = { filter: 0, found: [] };
   assert.deepEqual(await crash("SIGABRT", "unlimited"), { ...clean, files: written });

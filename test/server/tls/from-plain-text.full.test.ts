@@ -45,7 +45,7 @@ test("three members that started in plain text become a TLS cluster one by one, 
     }
     for (const [member, url] of peerUrls) {
       const request = MemberUpdateRequest.create({ id: member.id, peerUrls: [url] });
-      await member.client.ask(MemberUpdate, request);
+      await member.client.request(MemberUpdate, request);
       await cluster.ready();
     }
     for (const [n, [member, url]] of [...peerUrls].entries()) {

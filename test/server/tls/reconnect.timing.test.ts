@@ -80,12 +80,12 @@ test("5,000 clients come back at once after a restart", async (t) => {
     member!.start();
     await member!.ready();
     const from = member!.logEnd;
-    await member!.ask("worst hold of the start");
+    await member!.request("worst hold of the start");
     const crowd = new Crowd(t, member!.endpoint, tls);
     crowd.come();
     const all = { withinMs: 180_000 };
     await eventually("all clients are served", async () => crowd.size === clients, all);
-    const heldMs = (await member!.ask("worst hold")) as number;
+    const heldMs = (await member!.request("worst hold")) as number;
     t.diagnostic(`longest hold of the event loop: ${heldMs.toFixed(1)} ms`);
     assert.ok(heldMs < holdMsMax, `the event loop was held for ${heldMs} ms`);
     assert.doesNotMatch(member!.log.slice(from), /became pre-candidate/);

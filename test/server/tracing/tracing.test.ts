@@ -41,10 +41,10 @@ async function startTraced(t: TestContext, kind: ServerKind, samplesPerMillion: 
 /** One span of each kind: with a parent, rejected, and without a parent. */
 async function traced(t: TestContext, kind: ServerKind): Promise<ReceivedSpan[]> {
   const { collector, client } = await startTraced(t, kind, 1_000_000);
-  await client.ask(Put, PutRequest.create({ key }), recorded);
+  await client.request(Put, PutRequest.create({ key }), recorded);
   await client.call(Put, PutRequest.create());
-  await client.ask(Range, RangeRequest.create({ key }), unrecorded);
-  await client.ask(Range, RangeRequest.create({ key }));
+  await client.request(Range, RangeRequest.create({ key }), unrecorded);
+  await client.request(Range, RangeRequest.create({ key }));
   await collector.span(({ name }) => name === "etcdserverpb.KV/Range");
   return collector.spans.filter(({ name }) => name.startsWith("etcdserverpb.KV/"));
 }
@@ -85,8 +85,8 @@ const shown = ({ name, kind, status, resource }: ReceivedSpan) => {
 
 test("with a sampling rate of 0, only calls of sampled traces are traced", async (t) => {
   const { collector, server, client } = await startTraced(t, "appliance", 0);
-  for (let n = 0; n < 10; n += 1) await client.ask(Put, PutRequest.create({ key }));
-  await client.ask(Put, PutRequest.create({ key }), recorded);
+  for (let n = 0; n < 10; n += 1) await client.request(Put, PutRequest.create({ key }));
+  await client.request(Put, PutRequest.create({ key }), recorded);
   // What is left is sent when the member stops.
   await server.stop();
   assert.deepEqual(
@@ -100,9 +100,9 @@ test("an unreachable collector fails no request", async (t) => {
   t.after(() => server.stop());
   const client = new EtcdClient(server.endpoint);
   t.after(() => client.close());
-  const requests = Array.from({ length: 600 }, () => client.ask(Put, PutRequest.create({ key })));
+  const requests = Array.from({ length: 600 }, () => client.request(Put, PutRequest.create({ key })));
   await Promise.all(requests);
   while (!server.logTail.includes("cannot export traces to the collector")) {
-    await client.ask(Put, PutRequest.create({ key }));
+    await client.request(Put, PutRequest.create({ key }));
   }
 });

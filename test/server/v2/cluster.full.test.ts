@@ -23,11 +23,11 @@ async function agree(cluster: Cluster): Promise<void> {
 /** Keys with short TTLs, written through every member, expire on all members. */
 async function expire(cluster: Cluster): Promise<void> {
   const keys = cluster.members.map(({ name }) => `/v2/keys/short/${name}`);
-  const ask = (endpoint: string, method: string, path: string, body?: string) =>
+  const send = (endpoint: string, method: string, path: string, body?: string) =>
     requestV2(endpoint, { method, path, ...(body !== undefined && { body }) });
-  await Promise.all(cluster.members.map(({ endpoint }, n) => ask(endpoint, "PUT", keys[n]!, "value=x&ttl=1")));
+  await Promise.all(cluster.members.map(({ endpoint }, n) => send(endpoint, "PUT", keys[n]!, "value=x&ttl=1")));
   await eventually("the keys have expired on all members", async () => {
-    const responses = cluster.members.flatMap(({ endpoint }) => keys.map((key) => ask(endpoint, "GET", key)));
+    const responses = cluster.members.flatMap(({ endpoint }) => keys.map((key) => send(endpoint, "GET", key)));
     return (await Promise.all(responses)).every(({ status }) => status === 404);
   });
 }

@@ -77,7 +77,7 @@ async function start(t: TestContext, kind: MemberKind): Promise<ClusterMember> {
 
 async function runEtcdctl(server: ClusterMember, line: string): Promise<CommandResult> {
   const env = { ETCDCTL_API: "2", ETCDCTL_ENDPOINTS: `http://${server.endpoint}` };
-  const said = await runCommand(upstreamEtcdctl, line.split(" "), { env });
+  const output = await runCommand(upstreamEtcdctl, line.split(" "), { env });
   const masked = (text: string): string =>
     text
       .replaceAll(server.endpoint, "<endpoint>")
@@ -87,8 +87,8 @@ async function runEtcdctl(server: ClusterMember, line: string): Promise<CommandR
       .replace(/TTL: \d+/g, "TTL: <seconds>");
   // Only `--sort` sorts.
   const isList = line.startsWith("ls") && !line.includes("--sort");
-  const stdout = isList ? said.stdout.split("\n").sort().join("\n") : said.stdout;
-  return { ...said, stdout: masked(stdout), stderr: masked(said.stderr) };
+  const stdout = isList ? output.stdout.split("\n").sort().join("\n") : output.stdout;
+  return { ...output, stdout: masked(stdout), stderr: masked(output.stderr) };
 }
 
 test("etcdctl for the v2 API works as with upstream etcd", async (t) => {

@@ -35,11 +35,11 @@ test("large trees do not block the event loop", async (t) => {
   }
   // The first time, code is compiled.
   for (const [, request] of requests.slice(0, 3)) await requestV2(server.endpoint, request);
-  await server.ask("worst hold of the start");
+  await server.request("worst hold of the start");
   for (const [what, request, wanted] of requests) {
     const { status } = await requestV2(server.endpoint, request);
     assert.equal(status, wanted, what);
-    const heldMs = (await server.ask("worst hold")) as number;
+    const heldMs = (await server.request("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
     assert.ok(heldMs < blockedMsMax, `${what} blocked it for ${heldMs} ms`);
   }

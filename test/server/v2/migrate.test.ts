@@ -41,9 +41,9 @@ test("v2 keys become the same v3 keys as with upstream etcdctl", async (t) => {
     before.map(async ({ server }, n) => {
       await writeV2(server.endpoint, new SeededRandom(seed), 300);
       await server.stop();
-      const said = await migrate(kinds[n]!, dirs[n]!);
+      const output = await migrate(kinds[n]!, dirs[n]!);
       const after = await startOn(t, kinds[n]!, dirs[n]!);
-      return { said, keys: await v3KeysOf(after.server.endpoint) };
+      return { output, keys: await v3KeysOf(after.server.endpoint) };
     }),
   );
   assert.ok(Array.isArray(migrated[0]!.keys) && migrated[0]!.keys.length > 3);

@@ -55,15 +55,15 @@ test("waiting clients get the same events as from upstream etcd", async (t) => {
   for (const { waits, writes } of cases) {
     const heard = await onBoth(both, async ({ endpoint }) => {
       const responses = await Promise.all(waits.map((one) => openV2(endpoint, requestOf(one))));
-      const told = responses.map((response, n) => linesUntil(response, `"end ${n}"`));
+      const received = responses.map((response, n) => linesUntil(response, `"end ${n}"`));
       for (const write of writes) await requestV2(endpoint, write(index));
       for (const [n, { path }] of waits.entries()) {
         const top = `/v2/keys/${path.split("/")[1]}`;
         await requestV2(endpoint, { method: "DELETE", path: `${top}?recursive=true` });
         await requestV2(endpoint, { method: "PUT", path: `/v2/keys${path}`, body: `value=end+${n}` });
-        await told[n];
+        await received[n];
       }
-      return Promise.all(told);
+      return Promise.all(received);
     });
     for (const [n, one] of waits.entries()) {
       assert.deepEqual(heard.subject[n], heard.upstream[n], JSON.stringify(one));

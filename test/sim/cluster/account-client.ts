@@ -106,9 +106,9 @@ export class AccountClient {
   async #compare(
     name: string,
     wanted: readonly string[] | undefined,
-    ask: (member: Member) => Promise<readonly string[]>,
+    send: (member: Member) => Promise<readonly string[]>,
   ): Promise<void> {
-    const response = await this.#client.call(ask);
+    const response = await this.#client.call(send);
     if (response.kind === "answered") {
       if (String(response.result) === String(wanted)) return;
       this.#fail(`${name} has ${response.result}, not ${wanted}`);

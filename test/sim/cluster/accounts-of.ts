@@ -6,17 +6,17 @@ import type { StateChecker } from "./state-checker.ts";
 /** Compares a member's users and roles with the others'. Returns them; undefined if it cannot respond. */
 export async function accountsOf({ name, running }: Machine, state: StateChecker): Promise<string | undefined> {
   if (running === undefined) return undefined;
-  const { member, life } = running;
+  const { member, incarnation } = running;
   try {
     const found = await member.users.readAuthorized(anonymous, { to: "administer" }, (auth) => ({
       revision: auth.revision,
       accounts: describe(auth),
     }));
-    if (life.isOver) return undefined;
+    if (incarnation.isOver) return undefined;
     state.accounts(name, found);
     return found.accounts;
   } catch (error) {
-    if (life.isOver || error instanceof EtcdError) return undefined;
+    if (incarnation.isOver || error instanceof EtcdError) return undefined;
     throw error;
   }
 }

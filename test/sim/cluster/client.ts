@@ -73,7 +73,7 @@ export class Client {
   perform(request: Request): Promise<Outcome> {
     const { recorder } = this.#deps;
     return recorder.record(this.name, request, async () => {
-      const response = await this.#connection.call(this.#machine, (member) => ask(member, request));
+      const response = await this.#connection.call(this.#machine, (member) => send(member, request));
       const outcome = outcomeOf(response);
       if (response.kind !== "answered" && outcome.kind !== "refused") this.changeMember();
       if (response.kind === "refused") this.changeMember();
@@ -102,7 +102,7 @@ function outcomeOf(response: Response<Outcome>): Outcome {
   }
 }
 
-async function ask(member: Member, request: Request): Promise<Outcome> {
+async function send(member: Member, request: Request): Promise<Outcome> {
   switch (request.kind) {
     case "put":
       return resultOf(await member.kv.put(putOf(request)));

@@ -35,16 +35,16 @@ export class Connection {
     await loop.sleep(between(this.#random, delayMs));
     const { running } = machine;
     if (running === undefined) return { kind: "refused" };
-    const { life, member } = running;
+    const { incarnation, member } = running;
     return new Promise((resolve, reject) => {
       const giveUpMs = loop.nowMs + timeoutMs;
       const poll = (): void => {
-        if (life.isOver || loop.nowMs >= giveUpMs) resolve({ kind: "lost" });
+        if (incarnation.isOver || loop.nowMs >= giveUpMs) resolve({ kind: "lost" });
         else timer = loop.after(pollIntervalMs, poll);
       };
       let timer = loop.after(pollIntervalMs, poll);
       const finish = (end: () => void): void => {
-        life.after(between(this.#random, delayMs), () => {
+        incarnation.after(between(this.#random, delayMs), () => {
           timer.cancel();
           end();
         });
@@ -56,10 +56,10 @@ export class Connection {
         } catch (error) {
           if (error instanceof EtcdError) finish(() => resolve({ kind: "error", error }));
           else if (machine.explains(error)) finish(() => resolve({ kind: "lost" }));
-          else if (!life.isOver) finish(() => reject(error));
+          else if (!incarnation.isOver) finish(() => reject(error));
         }
       };
-      life.after(0, () => void perform());
+      incarnation.after(0, () => void perform());
     });
   }
 }

@@ -6,14 +6,14 @@ import type { StateChecker } from "./state-checker.ts";
 export async function hashOf(machine: Machine, state: StateChecker): Promise<number | undefined> {
   const { name, running } = machine;
   if (running === undefined) return undefined;
-  const { member, life } = running;
+  const { member, incarnation } = running;
   try {
     const response = await member.storage.hashKv(0n);
-    if (life.isOver) return undefined;
+    if (incarnation.isOver) return undefined;
     state.hashed(name, response);
     return response.compactRevision;
   } catch (error) {
-    if (life.isOver || error instanceof EtcdError || machine.explains(error)) return undefined;
+    if (incarnation.isOver || error instanceof EtcdError || machine.explains(error)) return undefined;
     throw error;
   }
 }

@@ -53,7 +53,7 @@ export class MembershipChanger {
     if (members === undefined) return false;
     const learner = members.find(({ isLearner }) => isLearner);
     if (learner === undefined) return true;
-    await this.#ask("promote a learner", (member) => member.members.promote(learner.id));
+    await this.#send("promote a learner", (member) => member.members.promote(learner.id));
     return false;
   }
 
@@ -62,22 +62,22 @@ export class MembershipChanger {
     const voters = members.filter(({ isLearner }) => !isLearner);
     const learner = members.find(({ isLearner }) => isLearner);
     if (learner !== undefined && chance(random, 600)) {
-      await this.#ask("promote a learner", (member) => member.members.promote(learner.id));
+      await this.#send("promote a learner", (member) => member.members.promote(learner.id));
     } else if (voters.length > votersMin && chance(random, 500)) {
       const { id } = pick(random, members);
-      await this.#ask("remove a member", (member) => member.members.remove(id));
+      await this.#send("remove a member", (member) => member.members.remove(id));
     } else if (machines.length < votersMin + surplusMax) {
       const peerUrls = [peerUrlOf(this.#nextNumber++)];
       const isLearner = chance(random, 600) || this.#deps.addsOnlyLearners;
       const what = isLearner ? "add a learner" : "add a voter";
-      await this.#ask(what, (member) => member.members.add({ peerUrls, isLearner }));
+      await this.#send(what, (member) => member.members.add({ peerUrls, isLearner }));
     }
     // Whatever the response was: the next list of members shows the result.
   }
 
   /** The members; when it resolves there are machines for all of them, and no others. */
   async #members(): Promise<Members | undefined> {
-    const response = await this.#ask(undefined, async (member) => ({
+    const response = await this.#send(undefined, async (member) => ({
       clusterId: member.clusterId,
       members: await member.members.list({ linearizable: true }),
     }));
@@ -110,7 +110,7 @@ export class MembershipChanger {
     }
   }
 
-  async #ask<Result>(
+  async #send<Result>(
     what: string | undefined,
     work: (member: Member) => Promise<Result>,
   ): Promise<Response<Result> | undefined> {

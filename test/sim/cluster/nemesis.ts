@@ -196,7 +196,7 @@ export class Nemesis {
     const target = pick(random, machines).id;
     if (leader === undefined || target === undefined) return;
     // Whether it succeeds or not.
-    leader.life.after(0, () => leader.member.moveLeader(target).catch(() => undefined));
+    leader.incarnation.after(0, () => leader.member.moveLeader(target).catch(() => undefined));
     this.#note("leadership transferred", []);
   }
 
@@ -209,8 +209,8 @@ export class Nemesis {
     for (const { id } of machines) {
       const endpoint = id === undefined || id === gone ? undefined : network.endpoint(id);
       if (endpoint === undefined || !chance(random, 700)) continue;
-      const { life, handler } = endpoint;
-      life.after(between(random, [0, 50]), () => handler.gone(gone));
+      const { incarnation, handler } = endpoint;
+      incarnation.after(between(random, [0, 50]), () => handler.gone(gone));
     }
     this.#note("false alarm", [leader]);
   }

@@ -278,9 +278,9 @@ export class SimulatedCluster {
     return new Machine(deps, { options, clockFaults, takesFiles, storeHabits });
   }
 
-  #started(machine: Machine, { member, life }: Running): void {
+  #started(machine: Machine, { member, incarnation }: Running): void {
     member.kv.onChanges((_revision, written) => {
-      if (life.isOver) return;
+      if (incarnation.isOver) return;
       if (written !== undefined) {
         this.#guard(() => this.#state.applied(machine.name, written));
         return;

@@ -93,7 +93,7 @@ export class WatchClient {
     const { machine } = this.#client;
     const { running } = machine;
     if (running === undefined) return;
-    const { life } = running;
+    const { incarnation } = running;
     const connection = ++this.#connections;
     const isCurrent = (): boolean => connection === this.#connections;
     await this.#client.call((member) => {
@@ -101,19 +101,19 @@ export class WatchClient {
       const { random } = this.#client;
       const send = (pieces: readonly Buffer[]): boolean => {
         const bytes = Buffer.concat(pieces);
-        life.after(0.2, () => {
+        incarnation.after(0.2, () => {
           if (isCurrent()) this.#received(WatchResponse.decode(bytes));
         });
         // A client that is sometimes slow.
         if (!chance(random, 50)) return true;
-        life.after(between(random, [1, 300]), () => {
+        incarnation.after(between(random, [1, 300]), () => {
           if (isCurrent()) stream.drained();
         });
         return false;
       };
       const sendLarge = (large: LargeRevision): void => {
         const deliver = (responses: readonly Buffer[]): void => {
-          life.after(0.2, () => {
+          incarnation.after(0.2, () => {
             for (const bytes of responses) if (isCurrent()) this.#received(WatchResponse.decode(bytes));
             if (isCurrent()) stream.drained();
           });
@@ -122,7 +122,7 @@ export class WatchClient {
         readLargeResponses(large).then(deliver, () => isCurrent() && this.#disconnect());
       };
       const stream = member.watches.openStream({ send, sendLarge });
-      this.#connected = { machine, isAlive: () => !life.isOver, stream };
+      this.#connected = { machine, isAlive: () => !incarnation.isOver, stream };
       stream.create(this.#request());
     });
   }

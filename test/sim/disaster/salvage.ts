@@ -11,7 +11,7 @@ import { computeClusterId, initialMembers, loadMembership } from "../../../src/s
 import { importStore, planStoreImage } from "../../../src/store/snapshot/index.ts";
 import { LogChecker } from "../cluster/log-checker.ts";
 import { drawClockFaults, numberOf, peerUrlOf } from "../cluster/plan.ts";
-import { Life } from "../world/life.ts";
+import { Incarnation } from "../world/incarnation.ts";
 import { dirs, type Machine } from "../world/machine.ts";
 import { MachineClock } from "../world/machine-clock.ts";
 import type { Ledger } from "./ledger.ts";
@@ -23,7 +23,7 @@ export async function salvageAndRestore(
   { site, ledger }: { site: Site; ledger: Ledger },
 ): Promise<void> {
   const { loop, random, plan, trace } = site;
-  const clock = new MachineClock({ loop, random, life: new Life(loop) }, drawClockFaults(random, plan));
+  const clock = new MachineClock({ loop, random, incarnation: new Incarnation(loop) }, drawClockFaults(random, plan));
   const open = (disk: MemoryDisk) => openSimulatedBackend({ disk, dir: dirs.store, writeBufferBytes: 64 << 10 });
   // A salvage cannot know of writes that only other members had.
   const isOnlyVoter = plan.memberCount + site.learners === 1;

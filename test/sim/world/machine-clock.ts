@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs, Random, Timer, WallMs } from "../../../src/platform/base/index.ts";
 import { chance } from "./dice.ts";
-import type { Life } from "./life.ts";
+import type { Incarnation } from "./incarnation.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
 export interface ClockFaults {
@@ -21,17 +21,21 @@ const turnMsMax = 0.05;
 /** A machine's clock, which is slightly too fast or too slow, and the iterations of one process's event loop. */
 export class MachineClock implements Clock {
   readonly #loop: VirtualLoop;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
   readonly #random: Random;
   readonly #faults: ClockFaults;
   #lastTurnMs = 0;
 
   constructor(
-    { loop, life, random }: { readonly loop: VirtualLoop; readonly life: Life; readonly random: Random },
+    {
+      loop,
+      incarnation,
+      random,
+    }: { readonly loop: VirtualLoop; readonly incarnation: Incarnation; readonly random: Random },
     faults: ClockFaults,
   ) {
     this.#loop = loop;
-    this.#life = life;
+    this.#incarnation = incarnation;
     this.#random = random;
     this.#faults = faults;
   }
@@ -46,13 +50,13 @@ export class MachineClock implements Clock {
   }
 
   after(delayMs: number, run: () => void): Timer {
-    return this.#life.after(delayMs / this.#faults.rate, run);
+    return this.#incarnation.after(delayMs / this.#faults.rate, run);
   }
 
   soon(run: () => void): void {
     const turnMs = (turnMsMax * this.#random.below(100)) / 100;
     this.#lastTurnMs = Math.max(this.#lastTurnMs, this.#loop.nowMs + turnMs);
-    this.#life.after(this.#lastTurnMs - this.#loop.nowMs, run);
+    this.#incarnation.after(this.#lastTurnMs - this.#loop.nowMs, run);
   }
 
   preempts(): boolean {
@@ -63,7 +67,7 @@ export class MachineClock implements Clock {
     const { sliceGapMsMax } = this.#faults;
     return new Promise((resolve) => {
       if (sliceGapMsMax === 0) this.soon(resolve);
-      else this.#life.after(this.#random.below(sliceGapMsMax + 1), resolve);
+      else this.#incarnation.after(this.#random.below(sliceGapMsMax + 1), resolve);
     });
   }
 }

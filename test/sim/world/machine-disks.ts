@@ -8,7 +8,7 @@ import {
 import { openBackend } from "../../../src/store/backend/open-backend.ts";
 import { simulatedEngine } from "../../../src/store/backend/testing/simulated-level.ts";
 import { between, chance, pick } from "./dice.ts";
-import type { Life } from "./life.ts";
+import type { Incarnation } from "./incarnation.ts";
 
 /** The behaviour of a machine's disks. */
 export interface DiskConditions {
@@ -51,7 +51,7 @@ export class MachineDisks {
   readonly #beginsStoreLog: () => void;
   #files = new MemoryDisk();
   #conditions = healthyDisk;
-  #life: Life | undefined;
+  #incarnation: Incarnation | undefined;
   /** Operations in progress: a crash may come before or after their effect. */
   readonly #pending = new Set<(fate: InjectedDiskFault) => void>();
   #failNext = false;
@@ -81,11 +81,11 @@ export class MachineDisks {
   }
 
   /** Gives the disks to a new process. */
-  mount(life: Life, clock: Clock) {
-    this.#life = life;
+  mount(incarnation: Incarnation, clock: Clock) {
+    this.#incarnation = incarnation;
     this.#configure();
     const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
-    const backgroundTurn = () => life.sleep(between(this.#random, [0, backgroundDelayMsMax]));
+    const backgroundTurn = () => incarnation.sleep(between(this.#random, [0, backgroundDelayMsMax]));
     // LevelDB does not retry its reads.
     const engine = simulatedEngine({ disk: this.#files, writeBufferBytes, backgroundTurn });
     const disk = withReadRetries(this.#files, clock);
@@ -137,7 +137,7 @@ export class MachineDisks {
     return new Promise((resolve) => {
       const settle = (fate: InjectedDiskFault): void => resolve(fate);
       this.#pending.add(settle);
-      this.#life?.after(between(this.#random, range), () => {
+      this.#incarnation?.after(between(this.#random, range), () => {
         this.#pending.delete(settle);
         const fails = this.#failNext && (kind === "sync" || kind === "writeDurable");
         if (fails) this.#failNext = false;

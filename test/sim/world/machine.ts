@@ -20,7 +20,7 @@ import {
   startMember,
 } from "../../../src/server/core/index.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
-import { Life } from "./life.ts";
+import { Incarnation } from "./incarnation.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
 import { MachineDisks, type StoreProfile } from "./machine-disks.ts";
 import type { Network } from "./network.ts";
@@ -54,7 +54,7 @@ export interface MachineDeps {
 }
 
 export interface Running {
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly member: Member;
   readonly clock: MachineClock;
   /** It has replayed its own log and is published to the cluster. */
@@ -64,9 +64,9 @@ export interface Running {
 
 type State =
   | { readonly kind: "off" }
-  | { readonly kind: "starting"; readonly life: Life }
+  | { readonly kind: "starting"; readonly incarnation: Incarnation }
   | ({ readonly kind: "running" } & Running)
-  | { readonly kind: "stopping"; readonly life: Life }
+  | { readonly kind: "stopping"; readonly incarnation: Incarnation }
   /** Its member was removed from the cluster. */
   | { readonly kind: "retired" };
 
@@ -90,7 +90,7 @@ export class Machine {
   #hasRun = false;
   #repair: Repair | undefined;
   /** The last process whose start was delayed by a repair. */
-  #repairing: Life | undefined;
+  #repairing: Incarnation | undefined;
   /** A disk failure was injected, so the member may exit. */
   #mayFail = false;
 
@@ -142,7 +142,7 @@ export class Machine {
   }
 
   get isRepairing(): boolean {
-    return this.#state.kind === "starting" && this.#state.life === this.#repairing;
+    return this.#state.kind === "starting" && this.#state.incarnation === this.#repairing;
   }
 
   /** What it reports to other members while `isRepairing`. */
@@ -158,11 +158,11 @@ export class Machine {
   switchOn(fault?: DataFault): void {
     if (this.#state.kind !== "off") return;
     const { loop, trace } = this.#deps;
-    const life = new Life(loop);
-    this.#state = { kind: "starting", life };
+    const incarnation = new Incarnation(loop);
+    this.#state = { kind: "starting", incarnation };
     trace.add(`${this.name} starts`);
     if (!this.#hasRun) this.#deps.firstStart(this);
-    this.#start(life, fault).catch((error: unknown) => this.#ended(life, error));
+    this.#start(incarnation, fault).catch((error: unknown) => this.#ended(incarnation, error));
   }
 
   /** The process dies, or the whole machine, which loses what was not synced. */
@@ -170,11 +170,11 @@ export class Machine {
     const state = this.#state;
     if (state.kind === "off" || state.kind === "retired") return;
     const { loop, trace } = this.#deps;
-    state.life.end();
+    state.incarnation.end();
     if (kind === "process") this.#left();
     this.disks.interrupt();
     this.#mayFail = false;
-    this.#state = { kind: "stopping", life: state.life };
+    this.#state = { kind: "stopping", incarnation: state.incarnation };
     // Interrupted operations complete first.
     loop.after(0, () => {
       const how = this.disks.crash(kind);
@@ -187,8 +187,8 @@ export class Machine {
   retire(): void {
     if (this.isRetired) return;
     this.#deps.trace.add(`${this.name} retires`);
-    if ("life" in this.#state) {
-      this.#state.life.end();
+    if ("incarnation" in this.#state) {
+      this.#state.incarnation.end();
       this.#left();
     }
     this.disks.interrupt();
@@ -198,21 +198,21 @@ export class Machine {
   /** Stops the member like a service manager, or kills it if that takes too long. */
   stop(): void {
     if (this.#state.kind !== "running") return;
-    const { life, stop } = this.#state;
-    this.#state = { kind: "stopping", life };
+    const { incarnation, stop } = this.#state;
+    this.#state = { kind: "stopping", incarnation };
     const { trace, loop } = this.#deps;
     trace.add(`${this.name} stops`);
     const done = (): void => {
-      if (life.isOver) return;
-      life.end();
+      if (incarnation.isOver) return;
+      incarnation.end();
       this.#left();
       trace.add(`${this.name} stopped`);
       this.disks.crash("process");
       this.#state = { kind: "off" };
     };
-    stop().then(done, (error: unknown) => this.#ended(life, error));
+    stop().then(done, (error: unknown) => this.#ended(incarnation, error));
     loop.after(stopMsMax, () => {
-      if (!life.isOver) this.crash("process");
+      if (!incarnation.isOver) this.crash("process");
     });
   }
 
@@ -222,7 +222,7 @@ export class Machine {
 
   /** The whole process is paused for this long. */
   hold(durationMs: number): void {
-    this.running?.life.hold(durationMs);
+    this.running?.incarnation.hold(durationMs);
   }
 
   failDisk(): void {
@@ -232,13 +232,13 @@ export class Machine {
     this.disks.failNext();
   }
 
-  async #start(life: Life, fault: DataFault | undefined): Promise<void> {
+  async #start(incarnation: Incarnation, fault: DataFault | undefined): Promise<void> {
     const { loop, trace, network, snapshotCutPerMille, snapshotStalls, count } = this.#deps;
     const random = new SeededRandom(this.#random.below(1 << 30));
-    const clock = new MachineClock({ loop, life, random }, this.#clockFaults);
-    const { disk, openBackend } = this.disks.mount(life, clock);
+    const clock = new MachineClock({ loop, incarnation, random }, this.#clockFaults);
+    const { disk, openBackend } = this.disks.mount(incarnation, clock);
     const repair = this.#deps.repairsData
-      ? this.#openRepair(life, { clock, disk, openOffline: openBackend, fault })
+      ? this.#openRepair(incarnation, { clock, disk, openOffline: openBackend, fault })
       : undefined;
     this.#repair = repair;
     const request = new RequestedRecovery("/data", { clock, disk, logger: this.#logger() });
@@ -264,7 +264,7 @@ export class Machine {
           const transport = new SimulatedTransport({
             id,
             handler,
-            life,
+            incarnation,
             clock,
             random,
             network,
@@ -275,21 +275,21 @@ export class Machine {
           });
           network.attach(id, {
             handler,
-            life,
+            incarnation,
             takesFiles: this.#takesFiles,
             meet: (from) => transport.meet(from),
             takesSnapshot: () => this.#deps.takesSnapshot(this),
           });
           return transport;
         },
-        fatal: (error) => loop.after(0, () => this.#ended(life, error)),
+        fatal: (error) => loop.after(0, () => this.#ended(incarnation, error)),
       },
       dirs,
     );
-    if (life.isOver) return;
+    if (incarnation.isOver) return;
     const { member } = running;
     let isReady = false;
-    const state = { life, member, clock, isReady: () => isReady, stop: () => running.stop() };
+    const state = { incarnation, member, clock, isReady: () => isReady, stop: () => running.stop() };
     this.#state = { kind: "running", ...state };
     this.#hasRun = true;
     trace.add(`${this.name} runs`);
@@ -300,20 +300,23 @@ export class Machine {
       () => undefined,
     );
     running.removed.then(
-      () => life.after(0, () => this.retire()),
+      () => incarnation.after(0, () => this.retire()),
       () => undefined,
     );
     void running.repairDue?.then((due) => {
-      if (life.isOver) return;
-      this.#state = { kind: "stopping", life };
-      const restart = (): void => this.#ended(life, new RepairNeededError(due));
+      if (incarnation.isOver) return;
+      this.#state = { kind: "stopping", incarnation };
+      const restart = (): void => this.#ended(incarnation, new RepairNeededError(due));
       running.stop().then(restart, restart);
-      life.after(10_000, restart);
+      incarnation.after(10_000, restart);
     });
     this.#deps.started(this, state);
   }
 
-  #openRepair(life: Life, deps: Pick<Repair["deps"], "clock" | "disk" | "openOffline" | "fault">): Repair {
+  #openRepair(
+    incarnation: Incarnation,
+    deps: Pick<Repair["deps"], "clock" | "disk" | "openOffline" | "fault">,
+  ): Repair {
     return new Repair({
       ...deps,
       name: this.name,
@@ -322,16 +325,16 @@ export class Machine {
       checkIntervalMs: 2_000,
       repairsMax: Number.POSITIVE_INFINITY,
       logger: this.#logger(),
-      sources: simulatedSources({ ...this.#deps, own: this, life }),
+      sources: simulatedSources({ ...this.#deps, own: this, incarnation }),
       onDelay: () => {
-        this.#repairing = life;
+        this.#repairing = incarnation;
         if (!this.isDamaged) this.#deps.failed(this, new Error("it repairs data that nothing has damaged"));
       },
     });
   }
 
-  #ended(life: Life, error: unknown): void {
-    if (life.isOver) return;
+  #ended(incarnation: Incarnation, error: unknown): void {
+    if (incarnation.isOver) return;
     const { trace, count, failed } = this.#deps;
     trace.add(`${this.name} ended: ${String(error)}`);
     if (error instanceof RepairNeededError) {

@@ -4,7 +4,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { type Message, MessageType } from "../../../src/raft/index.ts";
 import { testMessage } from "../../../src/raft/testing/test-message.ts";
 import type { PeerHandler } from "../../../src/server/peer/index.ts";
-import { Life } from "./life.ts";
+import { Incarnation } from "./incarnation.ts";
 import { healthyLink, Network } from "./network.ts";
 import { Trace } from "./trace.ts";
 import { VirtualLoop } from "./virtual-loop.ts";
@@ -26,7 +26,13 @@ function connect(encodes: boolean) {
     gone: (id: bigint) => void gone.push(id),
     isRemoved: () => false,
   } as unknown as PeerHandler;
-  network.attach(2n, { handler, life: new Life(loop), meet: nobody, takesFiles: true, takesSnapshot: nobody });
+  network.attach(2n, {
+    handler,
+    incarnation: new Incarnation(loop),
+    meet: nobody,
+    takesFiles: true,
+    takesSnapshot: nobody,
+  });
   const send = (count: number): { readonly lost: number } => {
     const result = { lost: 0 };
     for (let index = 1; index <= count; index++) network.send(message(index), () => result.lost++);

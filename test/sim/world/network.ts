@@ -3,7 +3,7 @@ import { type Message, MessageType, type ReceivedMessage } from "../../../src/ra
 import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
 import type { PeerHandler } from "../../../src/server/peer/index.ts";
 import { between, chance } from "./dice.ts";
-import type { Life } from "./life.ts";
+import type { Incarnation } from "./incarnation.ts";
 import type { Trace } from "./trace.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
@@ -28,7 +28,7 @@ export const healthyLink: LinkConditions = {
 /** A reachable process. */
 export interface Endpoint {
   readonly handler: PeerHandler;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   /** Called with the sender of a message: it can be replied to, even if its address was not known. */
   meet(id: bigint): void;
   /** See `PeerTransport`. */
@@ -83,7 +83,7 @@ export class Network {
 
   endpoint(id: bigint): Endpoint | undefined {
     const found = this.#endpoints.get(id);
-    return found === undefined || found.life.isOver ? undefined : found;
+    return found === undefined || found.incarnation.isOver ? undefined : found;
   }
 
   /** Applies to all links, including new ones, until `setLink` changes them. */
@@ -145,14 +145,14 @@ export class Network {
    */
   processEnded(id: bigint): void {
     const { random, count } = this.#deps;
-    for (const [other, { life, handler }] of this.#endpoints) {
-      if (other === id || life.isOver || this.isCut(id, other) || this.isCut(other, id)) continue;
+    for (const [other, { incarnation, handler }] of this.#endpoints) {
+      if (other === id || incarnation.isOver || this.isCut(id, other) || this.isCut(other, id)) continue;
       if (chance(random, crashUnreportedPerMille)) continue;
       const { delayMs } = this.#link(id, other).conditions;
       const isLate = chance(random, crashReportedLatePerMille);
       if (isLate) count("death told late");
       const lateMs = isLate ? between(random, crashReportDelayMs) : 0;
-      life.after(3 * between(random, delayMs) + lateMs, () => handler.gone(id));
+      incarnation.after(3 * between(random, delayMs) + lateMs, () => handler.gone(id));
     }
   }
 
@@ -175,7 +175,7 @@ export class Network {
     loop.after(dueMs - loop.nowMs, () => {
       const endpoint = this.endpoint(to);
       if (endpoint === undefined || link.conditions.isCut) return;
-      endpoint.life.after(0, () => this.#deliver(from, { endpoint, receive }));
+      endpoint.incarnation.after(0, () => this.#deliver(from, { endpoint, receive }));
     });
   }
 
@@ -186,7 +186,7 @@ export class Network {
       return;
     }
     const sender = this.endpoint(from);
-    sender?.life.after(1, () => sender.handler.removed());
+    sender?.incarnation.after(1, () => sender.handler.removed());
   }
 
   #link(from: bigint, to: bigint): Link {

@@ -1,7 +1,7 @@
 import { EtcdError } from "../../../src/platform/base/index.ts";
 import type { RepairSources } from "../../../src/server/core/index.ts";
 import type { DataPosition } from "../../../src/server/peer/index.ts";
-import type { Life } from "./life.ts";
+import type { Incarnation } from "./incarnation.ts";
 import type { Network } from "./network.ts";
 import { unlessDead } from "./simulated-transport.ts";
 
@@ -13,7 +13,7 @@ interface Machine {
 
 interface SourcesDeps {
   readonly own: Machine;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly network: Network;
   findMachine(peerUrl: string): Machine | undefined;
 }
@@ -22,36 +22,38 @@ const caller = { isMember: true, token: undefined };
 const timeoutMs = 2_000;
 
 /** The requests of a member that checks or repairs its data, over the simulated network. */
-export function simulatedSources({ own, life, network, findMachine }: SourcesDeps): RepairSources {
+export function simulatedSources({ own, incarnation, network, findMachine }: SourcesDeps): RepairSources {
   /** False if the link is cut in either direction. */
   const cross = async (id: bigint | undefined): Promise<boolean> => {
     const ownId = own.id ?? 0n;
     const delayMs = id === undefined || network.isCut(id, ownId) ? undefined : network.delayMs(ownId, id);
-    await life.sleep(delayMs ?? timeoutMs);
+    await incarnation.sleep(delayMs ?? timeoutMs);
     return delayMs !== undefined;
   };
   return {
     async inspect([url], query) {
       const other = findMachine(url!);
-      await life.sleep(1);
+      await incarnation.sleep(1);
       if (other?.isRepairing && !network.isCut(own.id ?? 0n, other.id ?? 0n)) return "repairing";
       if (other === undefined || !(await cross(other.id))) return "silent";
       const endpoint = network.endpoint(other.id ?? 0n);
       if (endpoint === undefined) return "silent";
-      const reporting = endpoint.life.sleep(0).then(() => endpoint.handler.reportData!(query, caller));
-      const report = await unlessDead(reporting, { worker: endpoint.life, waiter: life }).catch((error: unknown) => {
-        if (!(error instanceof EtcdError || endpoint.life.isOver)) throw error;
-        return "silent" as const;
-      });
+      const reporting = endpoint.incarnation.sleep(0).then(() => endpoint.handler.reportData!(query, caller));
+      const report = await unlessDead(reporting, { worker: endpoint.incarnation, waiter: incarnation }).catch(
+        (error: unknown) => {
+          if (!(error instanceof EtcdError || endpoint.incarnation.isOver)) throw error;
+          return "silent" as const;
+        },
+      );
       return (await cross(other.id)) ? report : "silent";
     },
     async locate({ id, peerUrls: [url] }) {
       const other = findMachine(url!);
       const isCut = network.isCut(own.id ?? 0n, id) || network.isCut(id, own.id ?? 0n);
-      await life.sleep(isCut ? timeoutMs : 1);
+      await incarnation.sleep(isCut ? timeoutMs : 1);
       if (isCut || other === undefined) return "silent";
       const position = other.isRepairing ? other.position : network.endpoint(id)?.handler.reportPosition?.(caller);
-      await life.sleep(1);
+      await incarnation.sleep(1);
       return position ?? "silent";
     },
     async *fetch(_own, { id }) {
@@ -59,10 +61,10 @@ export function simulatedSources({ own, life, network, findMachine }: SourcesDep
       const copy = endpoint?.handler.copyStore(caller);
       if (endpoint === undefined || copy === undefined) throw new Error("the member sends no store");
       const reading = copy.prepare().then(() => Array.fromAsync(copy.chunks()));
-      const lives = { worker: endpoint.life, waiter: life };
+      const lives = { worker: endpoint.incarnation, waiter: incarnation };
       const closed = reading.finally(() => copy.close());
       // A process that has ended must not continue, not even with an error.
-      for (const chunk of await unlessDead(closed, lives).finally(() => life.sleep(0))) {
+      for (const chunk of await unlessDead(closed, lives).finally(() => incarnation.sleep(0))) {
         if (!(await cross(id))) throw new Error("the connection broke");
         yield chunk;
       }

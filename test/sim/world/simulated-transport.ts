@@ -10,14 +10,14 @@ import type {
 } from "../../../src/server/peer/index.ts";
 import { snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../../../src/server/peer/limits.ts";
 import { chance } from "./dice.ts";
-import type { Life } from "./life.ts";
+import type { Incarnation } from "./incarnation.ts";
 import type { Endpoint, Network } from "./network.ts";
 import type { Trace } from "./trace.ts";
 
 interface TransportDeps {
   readonly id: bigint;
   readonly handler: PeerHandler;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly clock: Clock;
   readonly random: Random;
   readonly network: Network;
@@ -40,26 +40,26 @@ export class SimulatedTransport implements PeerTransport {
   #isStopped = false;
   readonly queries: PeerQueries = {
     version: (id) =>
-      this.#ask(id, async (other) => ({ server: "3.7.4", cluster: other.clusterVersion(), isFlexible: true })),
+      this.#send(id, async (other) => ({ server: "3.7.4", cluster: other.clusterVersion(), isFlexible: true })),
     renewLease: (id, leaseId, signal) =>
       unlessAborted(
-        this.#ask(id, (other) => other.renewLease(leaseId)),
+        this.#send(id, (other) => other.renewLease(leaseId)),
         signal,
       ),
     renewLeases: (id, leaseIds, signal) =>
       unlessAborted(
-        this.#ask(id, async (other) => other.renewLeases?.(leaseIds)),
+        this.#send(id, async (other) => other.renewLeases?.(leaseIds)),
         signal,
       ),
     leaseTimeToLive: (id, lease, signal) =>
       unlessAborted(
-        this.#ask(id, (other) => other.leaseTimeToLive(lease)),
+        this.#send(id, (other) => other.leaseTimeToLive(lease)),
         signal,
       ),
     promote: async (id, learnerId) => {
-      await this.#ask(id, (other) => other.promote(learnerId));
+      await this.#send(id, (other) => other.promote(learnerId));
     },
-    hashKv: (id, revision) => this.#ask(id, (other) => other.hashKv(revision)),
+    hashKv: (id, revision) => this.#send(id, (other) => other.hashKv(revision)),
   };
 
   constructor(deps: TransportDeps) {
@@ -67,22 +67,22 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   send(messages: readonly Message[]): void {
-    const { network, handler, life } = this.#deps;
+    const { network, handler, incarnation } = this.#deps;
     if (this.#isOver) return;
     for (const message of messages) {
       const { to } = message;
       if (!this.#known.has(to) && !this.#strangers.has(to)) continue;
-      network.send(message, () => life.after(1, () => handler.unreachable(to)));
+      network.send(message, () => incarnation.after(1, () => handler.unreachable(to)));
     }
   }
 
   sendSnapshot(message: Message, body: SnapshotBody): void {
-    const { handler, life } = this.#deps;
+    const { handler, incarnation } = this.#deps;
     void this.#transfer(message, body).then(
-      (ok) => life.after(0, () => handler.snapshotSent(message.to, ok)),
+      (ok) => incarnation.after(0, () => handler.snapshotSent(message.to, ok)),
       (error: unknown) => {
         this.#deps.trace.add(`snapshot to ${message.to.toString(16)} failed: ${String(error)}`);
-        life.after(0, () => handler.snapshotSent(message.to, false));
+        incarnation.after(0, () => handler.snapshotSent(message.to, false));
       },
     );
   }
@@ -116,18 +116,18 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   get #isOver(): boolean {
-    return this.#isStopped || this.#deps.life.isOver;
+    return this.#isStopped || this.#deps.incarnation.isOver;
   }
 
   async #transfer(message: Message, body: SnapshotBody): Promise<boolean> {
-    const { network, life, trace, snapshotStalls, count } = this.#deps;
+    const { network, incarnation, trace, snapshotStalls, count } = this.#deps;
     try {
       const endpoint = this.#isOver ? undefined : network.endpoint(message.to);
       const delayMs = network.delayMs(message.from, message.to);
       if (endpoint === undefined || delayMs === undefined) return false;
       trace.add(`snapshot to ${message.to.toString(16)} of ${body.sizeBytes ?? "so many"} bytes`);
       count(`snapshot sent as ${body.format}`);
-      await life.sleep(delayMs);
+      await incarnation.sleep(delayMs);
       const bytes = encodeMessage(message);
       const received = decodeMessage(bytes, 0, bytes.length);
       if (snapshotStalls()) {
@@ -156,11 +156,11 @@ export class SimulatedTransport implements PeerTransport {
     message: ReceivedMessage,
     { body, endpoint }: { readonly body: SnapshotBody; readonly endpoint: Endpoint },
   ): Promise<void> {
-    const { life, random, count } = this.#deps;
+    const { incarnation, random, count } = this.#deps;
     count("snapshot stalled");
     if (chance(random, 500)) {
       const next = async (): Promise<never> => {
-        await endpoint.life.sleep(snapshotSilenceMaxMs);
+        await endpoint.incarnation.sleep(snapshotSilenceMaxMs);
         throw new Error("the sender was silent");
       };
       const chunks = { [Symbol.asyncIterator]: () => ({ next }) };
@@ -168,7 +168,7 @@ export class SimulatedTransport implements PeerTransport {
     }
     let bytes = 0;
     for await (const chunk of body.chunks()) bytes += chunk.length;
-    await life.sleep(snapshotResponseTimeoutMs(bytes));
+    await incarnation.sleep(snapshotResponseTimeoutMs(bytes));
   }
 
   /** The body as received: slowly, and perhaps incomplete. */
@@ -176,58 +176,58 @@ export class SimulatedTransport implements PeerTransport {
     message: Message,
     { body, endpoint }: { readonly body: SnapshotBody; readonly endpoint: Endpoint },
   ): AsyncGenerator<Buffer> {
-    const { network, life, random, snapshotCutPerMille, count } = this.#deps;
+    const { network, incarnation, random, snapshotCutPerMille, count } = this.#deps;
     for await (const piece of this.#whileAlive(body.chunks(), endpoint)) {
       const delayMs = network.delayMs(message.from, message.to);
-      const isCut = delayMs === undefined || life.isOver || chance(random, snapshotCutPerMille());
+      const isCut = delayMs === undefined || incarnation.isOver || chance(random, snapshotCutPerMille());
       if (isCut) {
         count("snapshot cut");
         throw new Error("the connection broke");
       }
-      await endpoint.life.sleep(delayMs);
+      await endpoint.incarnation.sleep(delayMs);
       yield Buffer.from(piece);
     }
   }
 
   /** As seen by a receiver: some time after this process dies the connection breaks, even between two chunks. */
-  async *#whileAlive(pieces: AsyncIterable<Buffer>, { life: receiver }: Endpoint): AsyncGenerator<Buffer> {
-    const { life } = this.#deps;
+  async *#whileAlive(pieces: AsyncIterable<Buffer>, { incarnation: receiver }: Endpoint): AsyncGenerator<Buffer> {
+    const { incarnation } = this.#deps;
     const iterator = pieces[Symbol.asyncIterator]();
     try {
       for (;;) {
-        const next = await unlessDead(iterator.next(), { worker: life, waiter: receiver });
+        const next = await unlessDead(iterator.next(), { worker: incarnation, waiter: receiver });
         if (next.done === true) return;
         yield next.value;
       }
     } finally {
       // Operations of a dead process never complete.
-      if (!life.isOver) await iterator.return?.();
+      if (!incarnation.isOver) await iterator.return?.();
     }
   }
 
   /** Sends a request to the other process, which may die before it responds. */
-  async #ask<Response>(id: bigint, question: (other: PeerHandler) => Promise<Response>): Promise<Response> {
-    const { network, life, id: own } = this.#deps;
+  async #send<Response>(id: bigint, question: (other: PeerHandler) => Promise<Response>): Promise<Response> {
+    const { network, incarnation, id: own } = this.#deps;
     const unreachable = () => new Error(`member ${id.toString(16)} cannot be reached`);
     const thereMs = network.delayMs(own, id);
     const endpoint = network.endpoint(id);
     if (thereMs === undefined || endpoint === undefined) {
-      await life.sleep(queryTimeoutMs);
+      await incarnation.sleep(queryTimeoutMs);
       throw unreachable();
     }
-    await life.sleep(thereMs);
+    await incarnation.sleep(thereMs);
     const response = await this.#onThe(endpoint, question(endpoint.handler));
     const backMs = network.delayMs(id, own);
     if (backMs === undefined) {
-      await life.sleep(queryTimeoutMs);
+      await incarnation.sleep(queryTimeoutMs);
       throw unreachable();
     }
-    await life.sleep(backMs);
+    await incarnation.sleep(backMs);
     return response;
   }
 
-  #onThe<Response>({ life: other }: Endpoint, work: Promise<Response>): Promise<Response> {
-    return unlessDead(work, { worker: other, waiter: this.#deps.life });
+  #onThe<Response>({ incarnation: other }: Endpoint, work: Promise<Response>): Promise<Response> {
+    return unlessDead(work, { worker: other, waiter: this.#deps.incarnation });
   }
 }
 
@@ -244,7 +244,7 @@ function unlessAborted<Response>(work: Promise<Response>, signal: AbortSignal | 
 /** The result of a request to another process, or an error some time after it has died. */
 export function unlessDead<Response>(
   work: Promise<Response>,
-  { worker, waiter }: { readonly worker: Life; readonly waiter: Life },
+  { worker, waiter }: { readonly worker: Incarnation; readonly waiter: Incarnation },
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);

@@ -54,9 +54,9 @@ export async function prepareDirectory(parent: string, random: Random): Promise<
   const revisions = await withMember(dataDir, async (member) => {
     const first = await write(member, { random, writes: keyCount });
     await write(member, { random, writes: keyCount });
-    await member.client.ask(Compact, CompactionRequest.create({ revision: BigInt(first), physical: true }));
+    await member.client.request(Compact, CompactionRequest.create({ revision: BigInt(first), physical: true }));
     // This seals the segment, and creates a table.
-    await member.client.ask(Defragment, DefragmentRequest.create());
+    await member.client.request(Defragment, DefragmentRequest.create());
     return { first, last: await write(member, { random, writes: keyCount / 2 }) };
   });
   assert.notEqual(findFile(dataDir, "a sealed segment"), findFile(dataDir, "an unsealed segment"));
@@ -97,17 +97,17 @@ async function withMember<Result>(dataDir: string, work: (member: Member) => Pro
 
 /** @returns the revision of the last write, which is a put */
 async function write({ client, endpoint }: Member, { random, writes }: { random: Random; writes: number }) {
-  const { id } = await client.ask(LeaseGrant, LeaseGrantRequest.create({ ttl: 100_000n }));
+  const { id } = await client.request(LeaseGrant, LeaseGrantRequest.create({ ttl: 100_000n }));
   await requestV2(endpoint, { method: "PUT", path: `/v2/keys/${id}`, body: `value=${random.below(1_000)}` });
   let revision = 0;
   for (let n = 0; n < writes; n++) {
     const key = Buffer.from(`key ${random.below(keyCount)}`);
     if (n % 10 === 0) {
-      await client.ask(DeleteRange, DeleteRangeRequest.create({ key }));
+      await client.request(DeleteRange, DeleteRangeRequest.create({ key }));
       continue;
     }
     const request = PutRequest.create({ key, value: random.bytes(random.below(4_000)), lease: n % 4 === 0 ? id : 0n });
-    revision = (await client.ask(Put, request)).header!.revision;
+    revision = (await client.request(Put, request)).header!.revision;
   }
   return revision;
 }

@@ -89,7 +89,7 @@ export class CrashingMember {
   async check(): Promise<void> {
     const client = this.client;
     await Promise.all(this.#writers.map((writer) => writer.settle(client)));
-    const found = await client.ask(Range, RangeRequest.create({ key: Buffer.from(keyPrefix), countOnly: true }));
+    const found = await client.request(Range, RangeRequest.create({ key: Buffer.from(keyPrefix), countOnly: true }));
     this.#history.checkRevision(found.header!.revision);
     await Promise.all(this.#followers.map((f) => f.caughtUp(this.#history.revision)));
     this.#history.compare(this.#followers.map((follower) => follower.take()));
@@ -152,7 +152,7 @@ export class CrashingMember {
 
   /** Hash of everything up to the current revision. No writer may be running. */
   async hash(): Promise<{ revision: number; hash: number; compactRevision: number }> {
-    const response = await this.#client!.ask(HashKV, HashKVRequest.create());
+    const response = await this.#client!.request(HashKV, HashKVRequest.create());
     const { header, hash, compactRevision } = response;
     return { revision: header!.revision, hash, compactRevision };
   }

@@ -57,9 +57,9 @@ async function checkReportsFull(member: CrashingMember): Promise<void> {
   const key = Buffer.from("k");
   const put = await client.call(Put, PutRequest.create({ key }));
   assert.deepEqual(put, { kind: "failed", error: noSpace });
-  await client.ask(Range, RangeRequest.create({ key }));
-  await client.ask(Range, RangeRequest.create({ key, serializable: true }));
-  const { alarms } = await client.ask(Alarm, AlarmRequest.create());
+  await client.request(Range, RangeRequest.create({ key }));
+  await client.request(Range, RangeRequest.create({ key, serializable: true }));
+  const { alarms } = await client.request(Alarm, AlarmRequest.create());
   assert.deepEqual(
     alarms.map(({ alarm }) => alarm),
     [AlarmType.NOSPACE],

@@ -21,7 +21,7 @@ async function start(t: TestContext, dataDir: string): Promise<{ member: MemberP
   const client = new EtcdClient(member.endpoint);
   t.after(() => client.close());
   t.after(() => member.kill());
-  return { member, client: { name: "client", call: (method, request) => client.ask(method, request) } };
+  return { member, client: { name: "client", call: (method, request) => client.request(method, request) } };
 }
 
 async function openWatchers(client: GrpcClient): Promise<void> {

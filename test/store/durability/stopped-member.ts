@@ -60,12 +60,12 @@ export function copyOf(stopped: StoppedMember, name: string): string {
 
 async function put(client: EtcdClient, key: string, value: string): Promise<number> {
   const request = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
-  return (await client.ask(Put, request)).header!.revision;
+  return (await client.request(Put, request)).header!.revision;
 }
 
 async function readAll(client: EtcdClient): Promise<Map<string, string>> {
   const everything = RangeRequest.create({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
-  const { kvs } = await client.ask(Range, everything);
+  const { kvs } = await client.request(Range, everything);
   return new Map(kvs.map(({ key, value }) => [key.toString(), value.toString()]));
 }
 

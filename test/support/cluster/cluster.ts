@@ -49,7 +49,7 @@ export interface AddOptions {
  * somebody writes.
  */
 async function stirLog({ client }: ClusterMember): Promise<void> {
-  await client.ask(Alarm, AlarmRequest.create({ action: AlarmAction.GET }));
+  await client.request(Alarm, AlarmRequest.create({ action: AlarmAction.GET }));
 }
 
 export class Cluster {
@@ -120,7 +120,7 @@ export class Cluster {
     await eventually(`member ${to.name} leads`, async () => {
       const leader = await this.leader();
       if (leader === to) return true;
-      await leader.client.ask(MoveLeader, MoveLeaderRequest.create({ targetId: to.id }));
+      await leader.client.request(MoveLeader, MoveLeaderRequest.create({ targetId: to.id }));
       return (await this.leader()) === to;
     });
   }
@@ -130,7 +130,7 @@ export class Cluster {
     const member = await this.#create(spec);
     const request = MemberAddRequest.create({ peerUrls: [member.peerUrl], isLearner: learner });
     const { member: added } = await this.#change(`member ${member.name} is added`, (client) =>
-      client.ask(MemberAdd, request),
+      client.request(MemberAdd, request),
     );
     member.id = added!.id;
     this.#members.push(member);
@@ -168,7 +168,7 @@ export class Cluster {
 
   async promote(member: ClusterMember): Promise<void> {
     await this.#change(`member ${member.name} is promoted`, (client) =>
-      client.ask(MemberPromote, MemberPromoteRequest.create({ id: member.id })),
+      client.request(MemberPromote, MemberPromoteRequest.create({ id: member.id })),
     );
   }
 
@@ -177,7 +177,7 @@ export class Cluster {
    */
   async remove(member: ClusterMember): Promise<void> {
     const request = MemberRemoveRequest.create({ id: member.id });
-    await this.#change(`member ${member.name} is removed`, (client) => client.ask(MemberRemove, request), member);
+    await this.#change(`member ${member.name} is removed`, (client) => client.request(MemberRemove, request), member);
     this.#members.splice(this.#members.indexOf(member), 1);
   }
 
@@ -268,7 +268,7 @@ export class Cluster {
    *
    * @throws {Error} A member's error, unless it is temporary.
    */
-  async #change<T>(what: string, ask: (client: EtcdClient) => Promise<T>, except?: ClusterMember): Promise<T> {
+  async #change<T>(what: string, send: (client: EtcdClient) => Promise<T>, except?: ClusterMember): Promise<T> {
     let asked = 0;
     const outcome = await eventually<{ answer: T } | { refusal: unknown }>(what, async () => {
       const others = this.running.filter((member) => member !== except && member.id !== 0n);
@@ -276,7 +276,7 @@ export class Cluster {
       if (member === undefined) throw new Error("no member to ask");
       if (this.running.some(({ isUpstream }) => isUpstream)) await waitForPreviousChange(member.client);
       try {
-        return { answer: await ask(member.client) };
+        return { answer: await send(member.client) };
       } catch (rejection) {
         if (!passingRejection.test(String(rejection))) return { refusal: rejection };
         throw rejection;

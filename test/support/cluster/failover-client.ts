@@ -36,7 +36,7 @@ export class FailoverClient {
     request: Request,
     options: CallOptions,
   ): Promise<CallOutcome<Response>> {
-    return this.#ask((client) => client.call(method, request, options));
+    return this.#send((client) => client.call(method, request, options));
   }
 
   /** Like `call`, on a stream. */
@@ -45,7 +45,7 @@ export class FailoverClient {
     request: Request,
     options: CallOptions,
   ): Promise<CallOutcome<Response>> {
-    return this.#ask((client) => client.exchange(method, request, options));
+    return this.#send((client) => client.exchange(method, request, options));
   }
 
   /** Switches to the next member, after a pause. */
@@ -54,10 +54,10 @@ export class FailoverClient {
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 
-  async #ask<Response>(ask: (client: EtcdClient) => Promise<CallOutcome<Response>>): Promise<CallOutcome<Response>> {
+  async #send<Response>(send: (client: EtcdClient) => Promise<CallOutcome<Response>>): Promise<CallOutcome<Response>> {
     const client = this.current?.client;
     const outcome: CallOutcome<Response> =
-      client === undefined ? { kind: "failed", error: { code: -1, details: "no member runs" } } : await ask(client);
+      client === undefined ? { kind: "failed", error: { code: -1, details: "no member runs" } } : await send(client);
     if (outcome.kind === "failed") await this.turnAway();
     return outcome;
   }

@@ -44,7 +44,7 @@ export class LeaseHolder {
 
   async #insist(request: UnaryRequest): Promise<void> {
     await eventually(`the lease holder's ${request.kind}`, async () => {
-      const outcome = await this.#record(request, () => asCall(request, { visit: (call) => this.#ask(call) }));
+      const outcome = await this.#record(request, () => asCall(request, { visit: (call) => this.#send(call) }));
       return outcome.kind === "ok" || (outcome.kind === "refused" && /already/.test(outcome.error));
     });
   }
@@ -63,15 +63,15 @@ export class LeaseHolder {
     assert.ok(!isGone, "the lease is gone though it was kept alive");
   }
 
-  async #ask<Req, Res>(call: RecordedCall<Req, Res>): Promise<Outcome> {
+  async #send<Req, Res>(call: RecordedCall<Req, Res>): Promise<Outcome> {
     const options = { withinMs: this.#responseWithinMs };
     const outcome = await this.#client.call(call.method, call.message, options);
     return outcome.kind === "failed" ? failureOf(outcome.error) : call.outcome(outcome.response);
   }
 
-  async #record(request: UnaryRequest | LeaseRequest, ask: () => Promise<Outcome>) {
+  async #record(request: UnaryRequest | LeaseRequest, send: () => Promise<Outcome>) {
     const invokedMs = performance.now();
-    const outcome = await ask();
+    const outcome = await send();
     const returnedMs = performance.now();
     this.#onRecord({ client: "lease holder", request, invokedMs, returnedMs, outcome });
     return outcome;

@@ -50,13 +50,13 @@ export class LoadClient {
 
   async #do(request: UnaryRequest): Promise<void> {
     const invokedMs = performance.now();
-    const outcome = await asCall(request, { visit: (call) => this.#ask(call) });
+    const outcome = await asCall(request, { visit: (call) => this.#send(call) });
     const returnedMs = performance.now();
     this.#learn(request, outcome);
     this.#onRecord({ client: this.#name, request, invokedMs, returnedMs, outcome });
   }
 
-  async #ask<Req, Res>(call: RecordedCall<Req, Res>): Promise<Outcome> {
+  async #send<Req, Res>(call: RecordedCall<Req, Res>): Promise<Outcome> {
     const options = { withinMs: this.#responseWithinMs };
     const outcome = await this.#client.call(call.method, call.message, options);
     return outcome.kind === "failed" ? failureOf(outcome.error) : call.outcome(outcome.response);

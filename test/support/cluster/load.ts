@@ -106,7 +106,7 @@ export class Load {
   static async start(cluster: LoadedCluster, options: LoadOptions = {}): Promise<Load> {
     const leader = await cluster.leader();
     const request = RangeRequest.create({ key: Buffer.from(everything.key), rangeEnd: Buffer.from(everything.end) });
-    const { header, kvs } = await leader.client.ask(Range, request);
+    const { header, kvs } = await leader.client.request(Range, request);
     const start = { revision: header!.revision, pairs: kvs.map(pairOf) };
     return new Load(cluster, start, options);
   }
@@ -155,7 +155,7 @@ export class Load {
   async #watched(): Promise<Watched> {
     const leader = await this.#cluster.leader();
     const empty = RangeRequest.create({ key: Buffer.from(everything.key) });
-    const { revision } = (await leader.client.ask(Range, empty)).header!;
+    const { revision } = (await leader.client.request(Range, empty)).header!;
     const startRevision = this.#start.revision + 1;
     const replayers = this.#cluster.running.map(
       (member, place) => new WatchLog(() => [member], { number: this.#watchers.length + place, startRevision }),

@@ -28,7 +28,7 @@ export interface MemberSpec {
   readonly name?: string;
   /** Another build of the appliance. @default the one under test */
   readonly program?: string;
-  /** Options of Node for the build under test. A module loaded with them can be sent messages: see `ask`. */
+  /** Options of Node for the build under test. A module loaded with them can be sent messages: see `request`. */
   readonly nodeArgs?: readonly string[];
   /** Flags of this member only, after those of the cluster. */
   readonly args?: readonly string[];
@@ -217,7 +217,7 @@ export class ClusterMember {
   }
 
   /** Sends a message to a module in `nodeArgs` and resolves with the next message from it. */
-  ask(message: string): Promise<unknown> {
+  request(message: string): Promise<unknown> {
     const { child } = this.#process!;
     return new Promise((resolve) => {
       child.once("message", resolve);

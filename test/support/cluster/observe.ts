@@ -16,7 +16,7 @@ const { Range } = services["etcdserverpb.KV"];
 const pollOptions: CallOptions = { withinMs: 2_000 };
 
 export async function statusOf(member: ClusterMember, options?: CallOptions): Promise<etcdserverpb.StatusResponse> {
-  return member.client.ask(Status, StatusRequest.create(), options);
+  return member.client.request(Status, StatusRequest.create(), options);
 }
 
 /** The leader, if it is one of these members and all of them name it, in the same term. */
@@ -39,11 +39,11 @@ export interface Agreement {
 
 async function agreementAt(member: ClusterMember, revision: number): Promise<Agreement> {
   const { client } = member;
-  const { hash, compactRevision } = await client.ask(HashKV, HashKVRequest.create({ revision: BigInt(revision) }));
-  const { members } = await client.ask(MemberList, MemberListRequest.create());
-  const { leases } = await client.ask(LeaseLeases, LeaseLeasesRequest.create());
+  const { hash, compactRevision } = await client.request(HashKV, HashKVRequest.create({ revision: BigInt(revision) }));
+  const { members } = await client.request(MemberList, MemberListRequest.create());
+  const { leases } = await client.request(LeaseLeases, LeaseLeasesRequest.create());
   const list = AlarmRequest.create({ action: AlarmAction.GET });
-  const { alarms } = await client.ask(Alarm, list);
+  const { alarms } = await client.request(Alarm, list);
   return {
     hash,
     compactRevision,
@@ -60,7 +60,7 @@ async function agreementAt(member: ClusterMember, revision: number): Promise<Agr
 /** The member's local revision. */
 export async function revisionOf(member: ClusterMember): Promise<number> {
   const request = RangeRequest.create({ key: Buffer.from("\0"), serializable: true });
-  return (await member.client.ask(Range, request)).header!.revision;
+  return (await member.client.request(Range, request)).header!.revision;
 }
 
 /**

@@ -49,7 +49,7 @@ export async function putRejection(member: ClusterMember, key: string): Promise<
 /** Linearizable. */
 export async function get(member: ClusterMember, key: string): Promise<string | undefined> {
   const request = etcdserverpb.RangeRequest.create({ key: Buffer.from(key) });
-  const { kvs } = await member.client.ask(KV.Range, request);
+  const { kvs } = await member.client.request(KV.Range, request);
   return kvs[0]?.value.toString();
 }
 
@@ -58,7 +58,7 @@ export async function remove(member: ClusterMember, prefix: string): Promise<num
   const rangeEnd = Buffer.from(prefix);
   rangeEnd[rangeEnd.length - 1]! += 1;
   const request = etcdserverpb.DeleteRangeRequest.create({ key, rangeEnd });
-  return Number((await member.client.ask(KV.DeleteRange, request)).deleted);
+  return Number((await member.client.request(KV.DeleteRange, request)).deleted);
 }
 
 /** Writes both keys, the second only with the first, if the first has this value. */
@@ -77,17 +77,17 @@ export async function swap(
     return RequestOp.create({ requestPut: etcdserverpb.PutRequest.create(fields) });
   });
   const request = etcdserverpb.TxnRequest.create({ compare: [compare], success });
-  return (await member.client.ask(KV.Txn, request)).succeeded;
+  return (await member.client.request(KV.Txn, request)).succeeded;
 }
 
 export async function compact(member: ClusterMember, revision: number): Promise<void> {
   const request = etcdserverpb.CompactionRequest.create({ revision: BigInt(revision), physical: true });
-  await member.client.ask(KV.Compact, request);
+  await member.client.request(KV.Compact, request);
 }
 
 export async function grant(member: ClusterMember, ttlSeconds: number): Promise<bigint> {
   const request = etcdserverpb.LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
-  return (await member.client.ask(Lease.LeaseGrant, request)).id;
+  return (await member.client.request(Lease.LeaseGrant, request)).id;
 }
 
 /** Returns the new time of the lease, in seconds; 0: there is no such lease. */
@@ -107,7 +107,7 @@ export interface LeaseFacts {
 
 export async function leaseFacts(member: ClusterMember, lease: bigint): Promise<LeaseFacts> {
   const request = etcdserverpb.LeaseTimeToLiveRequest.create({ id: lease, keys: true });
-  const response = await member.client.ask(Lease.LeaseTimeToLive, request);
+  const response = await member.client.request(Lease.LeaseTimeToLive, request);
   return { ttl: Number(response.ttl), grantedTtl: Number(response.grantedTtl), keys: response.keys.map(String).sort() };
 }
 
@@ -115,7 +115,7 @@ export async function leaseFacts(member: ClusterMember, lease: bigint): Promise<
 export async function goneOn(member: ClusterMember, key: string): Promise<void> {
   const request = etcdserverpb.RangeRequest.create({ key: Buffer.from(key), serializable: true });
   await eventually(`${key} is gone on ${member.name}`, async () => {
-    return (await member.client.ask(KV.Range, request)).kvs.length === 0;
+    return (await member.client.request(KV.Range, request)).kvs.length === 0;
   });
 }
 
@@ -125,17 +125,17 @@ const noSpace = AlarmType.NOSPACE;
 export async function raiseNoSpace(member: ClusterMember, memberId: bigint): Promise<void> {
   const action = AlarmAction.ACTIVATE;
   const request = etcdserverpb.AlarmRequest.create({ action, memberId, alarm: noSpace });
-  await member.client.ask(Alarm, request);
+  await member.client.request(Alarm, request);
 }
 
 export async function disarmNoSpace(member: ClusterMember, memberId: bigint): Promise<void> {
   const action = AlarmAction.DEACTIVATE;
   const request = etcdserverpb.AlarmRequest.create({ action, memberId, alarm: noSpace });
-  await member.client.ask(Alarm, request);
+  await member.client.request(Alarm, request);
 }
 
 export async function defragment(member: ClusterMember): Promise<void> {
-  await member.client.ask(Defragment, etcdserverpb.DefragmentRequest.create());
+  await member.client.request(Defragment, etcdserverpb.DefragmentRequest.create());
 }
 
 /** Many concurrent puts, so that the log grows quickly. */

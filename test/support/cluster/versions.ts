@@ -44,7 +44,7 @@ export async function downgradeFor(cluster: Cluster, minor: number): Promise<voi
   const action = DowngradeAction.ENABLE;
   for (let next = oldest - 1; next >= minor; next--) {
     const { client } = await cluster.leader();
-    await client.ask(Downgrade, DowngradeRequest.create({ action, version: `3.${next}` }));
+    await client.request(Downgrade, DowngradeRequest.create({ action, version: `3.${next}` }));
     await waitForClusterVersion(cluster, `3.${next}.0`);
   }
 }

@@ -121,14 +121,14 @@ export class Writer {
   async #read(client: EtcdClient): Promise<State> {
     const prefix = `${keyPrefix}${this.#number}/`;
     const range = RangeRequest.create({ key: Buffer.from(prefix), rangeEnd: Buffer.from(`${prefix.slice(0, -1)}0`) });
-    const { kvs } = await client.ask(Range, range);
+    const { kvs } = await client.request(Range, range);
     const pairs = new Map(
       kvs.map(({ key, value, lease, createRevision, modRevision, version }): [string, Pair] => [
         key.toString(),
         { value: value.toString(), lease, createRevision, modRevision, version },
       ]),
     );
-    const { leases } = await client.ask(LeaseLeases, LeaseLeasesRequest.create());
+    const { leases } = await client.request(LeaseLeases, LeaseLeasesRequest.create());
     const own = leases.map(({ id }) => id).filter((id) => id / leaseIdsPerWriter === BigInt(this.#number + 1));
     for (const id of own) await this.#checkLease(client, { id, pairs });
     return { pairs, leases: new Set(own) };
@@ -140,7 +140,7 @@ export class Writer {
     { id, pairs }: { readonly id: bigint; readonly pairs: ReadonlyMap<string, Pair> },
   ): Promise<void> {
     const request = LeaseTimeToLiveRequest.create({ id, keys: true });
-    const { keys, ttl } = await client.ask(LeaseTimeToLive, request);
+    const { keys, ttl } = await client.request(LeaseTimeToLive, request);
     assert.ok(ttl > 0n, `lease ${id} lives`);
     const attached = [...pairs].filter(([, pair]) => pair.lease === id).map(([key]) => key);
     assert.deepEqual(keys.map(String).sort(), attached.sort(), `keys of lease ${id}`);

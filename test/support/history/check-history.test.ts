@@ -288,8 +288,8 @@ test("a lost, repeated or reverted revision is always found", () => {
   fc.assert(
     fc.property(someChoices, fc.nat(), (choices, pick) => {
       const { revisions, operations } = correctHistory(choices);
-      const told = operations.filter(({ request, outcome }) => request.kind === "put" && outcome.kind === "ok");
-      const victim = told[pick % Math.max(1, told.length)]?.outcome;
+      const acknowledged = operations.filter(({ request, outcome }) => request.kind === "put" && outcome.kind === "ok");
+      const victim = acknowledged[pick % Math.max(1, acknowledged.length)]?.outcome;
       if (victim?.kind !== "ok") return;
       const renumber = (kept: typeof revisions) => kept.map((record, place) => ({ ...record, revision: 2 + place }));
       const lost = revisions.filter(({ revision }) => revision !== victim.revision);

@@ -78,7 +78,7 @@ export class ServiceHost extends Host {
     try {
       const everything = Buffer.from([0]);
       const request = etcdserverpb.RangeRequest.create({ key: everything, rangeEnd: everything });
-      const { kvs, header } = await client.ask(kv.Range, request);
+      const { kvs, header } = await client.request(kv.Range, request);
       const keys = kvs.map(({ key, value, version }) => `${key}=${value} (${version})`);
       return { keys, revision: header!.revision };
     } finally {
@@ -92,7 +92,7 @@ export class ServiceHost extends Host {
     try {
       const [name, bytes] = [key, value].map((text) => Buffer.from(text)) as [Buffer, Buffer];
       const request = etcdserverpb.PutRequest.create({ key: name, value: bytes });
-      return (await client.ask(kv.Put, request)).header!.revision;
+      return (await client.request(kv.Put, request)).header!.revision;
     } finally {
       client.close();
     }

@@ -99,10 +99,10 @@ test("reads are retried on another member if the connection breaks; writes are n
     incoming.socket.destroy();
   };
   const port = await serve(t, broken, (_, outgoing) => void outgoing.end("from the second"));
-  const ask = (method: string) =>
+  const send = (method: string) =>
     exchange(port, `${method} /v2/keys/a HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
-  assert.match(await ask("GET"), /^HTTP\/1.1 200.*from the second/s);
-  assert.match(await ask("PUT"), /^HTTP\/1.1 502/);
+  assert.match(await send("GET"), /^HTTP\/1.1 200.*from the second/s);
+  assert.match(await send("PUT"), /^HTTP\/1.1 502/);
   assert.equal(writes, 1);
 });
 

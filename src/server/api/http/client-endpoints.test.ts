@@ -72,21 +72,21 @@ test("/debug/vars has the variables of Go programs", async () => {
 });
 
 test("/health responds as etcd does", async () => {
-  const ask = async (health: Partial<HealthSource>, url = "/health") => {
+  const send = async (health: Partial<HealthSource>, url = "/health") => {
     const { status, body } = await clientEndpoints(source(health), openRules).handle(get(url));
     return [status, body];
   };
   const alarm = { activeAlarms: () => [{ memberId: 1n, alarm: 1, unknown: undefined }] as const };
-  assert.deepEqual(await ask({}), [200, '{"health":"true","reason":""}']);
-  assert.deepEqual(await ask(alarm), [503, '{"health":"false","reason":"ALARM NOSPACE"}\n']);
-  assert.deepEqual(await ask(alarm, "/health?exclude=NOSPACE"), [200, '{"health":"true","reason":""}']);
-  assert.deepEqual(await ask({ hasLeader: () => false }), [503, '{"health":"false","reason":"RAFT NO LEADER"}\n']);
+  assert.deepEqual(await send({}), [200, '{"health":"true","reason":""}']);
+  assert.deepEqual(await send(alarm), [503, '{"health":"false","reason":"ALARM NOSPACE"}\n']);
+  assert.deepEqual(await send(alarm, "/health?exclude=NOSPACE"), [200, '{"health":"true","reason":""}']);
+  assert.deepEqual(await send({ hasLeader: () => false }), [503, '{"health":"false","reason":"RAFT NO LEADER"}\n']);
   const broken = {
     checkRead: async () => {
       throw new Error("etcdserver: request timed out");
     },
   };
-  assert.deepEqual(await ask(broken), [
+  assert.deepEqual(await send(broken), [
     503,
     '{"health":"false","reason":"RANGE ERROR:etcdserver: request timed out"}\n',
   ]);
@@ -94,18 +94,18 @@ test("/health responds as etcd does", async () => {
 
 test("/readyz lists its checks, and each has its own path", async () => {
   const fault = { diskFault: () => "no space left on device" };
-  const ask = async (url: string, health: Partial<HealthSource> = {}) =>
+  const send = async (url: string, health: Partial<HealthSource> = {}) =>
     String((await clientEndpoints(source(health), openRules).handle(get(url))).body);
-  assert.equal(await ask("/readyz"), "ok\n");
-  assert.match(await ask("/readyz?verbose"), /^\[\+\]data_corruption ok\n[\s\S]*\nok\n$/);
-  assert.match(await ask("/readyz", fault), /\[-\]disk_writable failed: no space left on device\n/);
-  assert.equal(await ask("/readyz?exclude=disk_writable", fault), "ok\n");
-  assert.equal(await ask("/livez", fault), "ok\n");
-  assert.equal(await ask("/livez/serializable_read"), "ok\n");
+  assert.equal(await send("/readyz"), "ok\n");
+  assert.match(await send("/readyz?verbose"), /^\[\+\]data_corruption ok\n[\s\S]*\nok\n$/);
+  assert.match(await send("/readyz", fault), /\[-\]disk_writable failed: no space left on device\n/);
+  assert.equal(await send("/readyz?exclude=disk_writable", fault), "ok\n");
+  assert.equal(await send("/livez", fault), "ok\n");
+  assert.equal(await send("/livez/serializable_read"), "ok\n");
   const slow = { slowness: () => "a write to the log takes 612 ms" };
-  assert.equal(await ask("/livez", slow), "ok\n");
-  assert.match(await ask("/livez?verbose", slow), /^\[!\]fit_to_lead degraded: a write to the log takes 612 ms\n/);
-  assert.equal(await ask("/livez/unheard_of"), "404 page not found\n");
+  assert.equal(await send("/livez", slow), "ok\n");
+  assert.match(await send("/livez?verbose", slow), /^\[!\]fit_to_lead degraded: a write to the log takes 612 ms\n/);
+  assert.equal(await send("/livez/unheard_of"), "404 page not found\n");
 });
 
 test("other methods and paths are rejected", async () => {
@@ -125,25 +125,25 @@ test("a host that is not listed is rejected on plain HTTP only", async () => {
 
 test("a listed origin is echoed, another one gets no header", async () => {
   const rules = { corsOrigins: ["https://a.example"], hosts: ["*"] };
-  const ask = (origin: string) =>
+  const send = (origin: string) =>
     clientEndpoints(source(), rules).handle(get("/version", { headers: new Map([["origin", origin]]) }));
   const header = "Access-Control-Allow-Origin";
-  assert.equal((await ask("https://a.example")).headers[header], "https://a.example");
-  assert.equal((await ask("https://b.example")).headers[header], undefined);
+  assert.equal((await send("https://a.example")).headers[header], "https://a.example");
+  assert.equal((await send("https://b.example")).headers[header], undefined);
 });
 
 test("the gateway serves /v3/ and its former paths, and nothing if it is disabled", async () => {
   const gateway = ({ path }: HttpRequest) => ({ status: 200, headers: {}, body: path });
   const { handle, acceptsWebsocket } = clientEndpoints({ ...source(), gateway }, openRules);
-  const ask = async (path: string) => {
+  const send = async (path: string) => {
     const { status, headers, body } = await handle(get(path, { method: "POST", path }));
     return [status, headers.Location ?? body];
   };
-  assert.deepEqual(await ask("/v3/kv/put"), [200, "/v3/kv/put"]);
-  assert.deepEqual(await ask("/v3beta/kv/put"), [200, "/v3/kv/put"]);
-  assert.deepEqual(await ask("/v3alpha/kv/put"), [404, "404 page not found\n"]);
-  assert.deepEqual(await ask("/v3"), [307, "/v3/"]);
-  assert.deepEqual(await ask("//v3/./kv//put"), [307, "/v3/kv/put"]);
+  assert.deepEqual(await send("/v3/kv/put"), [200, "/v3/kv/put"]);
+  assert.deepEqual(await send("/v3beta/kv/put"), [200, "/v3/kv/put"]);
+  assert.deepEqual(await send("/v3alpha/kv/put"), [404, "404 page not found\n"]);
+  assert.deepEqual(await send("/v3"), [307, "/v3/"]);
+  assert.deepEqual(await send("//v3/./kv//put"), [307, "/v3/kv/put"]);
   assert.deepEqual([get("/v3/watch"), get("/health")].map(acceptsWebsocket), [true, false]);
   const off = clientEndpoints(source(), openRules);
   assert.equal((await off.handle(get("/v3/kv/put"))).status, 404);

@@ -39,7 +39,7 @@ function setUp(limits: Partial<Limits>, stored: ReadonlyMap<string, number> = ne
   const userLimits = new UserLimits({ member, clock }, table);
   const openCallAs = (user: string, receivedBytes = 10): ServerCall & { giveUp(): void } =>
     Object.assign(openCall({ token: user }), { receivedBytes });
-  const ask = async (
+  const send = async (
     user: string,
     {
       shape = KV.Range,
@@ -58,7 +58,7 @@ function setUp(limits: Partial<Limits>, stored: ReadonlyMap<string, number> = ne
       return (error as Error).message;
     }
   };
-  return { clock, userLimits, openCallAs, ask };
+  return { clock, userLimits, openCallAs, send };
 }
 
 interface Asked {
@@ -70,31 +70,31 @@ interface Asked {
 }
 
 test("requests per second are limited for each user, except for root and for changes of leases", async () => {
-  const { clock, ask } = setUp({ requestsPerSecond: 2 });
+  const { clock, send } = setUp({ requestsPerSecond: 2 });
   const refused = 'etcdserver: limit of user "ann" exceeded: requests-per-second, at most 2';
-  const asked = async (user: string) => [await ask(user), await ask(user), await ask(user)];
+  const asked = async (user: string) => [await send(user), await send(user), await send(user)];
   assert.deepEqual(await asked("ann"), ["answer", "answer", refused]);
   assert.deepEqual(await asked("bob"), ["answer", "answer", refused.replace("ann", "bob")]);
   assert.deepEqual(await asked("root"), ["answer", "answer", "answer"]);
-  assert.equal(await ask("ann", { shape: Lease.LeaseRevoke }), "answer");
-  assert.equal(await ask("ann", { shape: KV.Compact }), "answer");
-  assert.equal(await ask("ann", { shape: Lease.LeaseLeases }), refused);
-  assert.equal(await ask("ann", { shape: Lease.LeaseTimeToLive }), refused);
+  assert.equal(await send("ann", { shape: Lease.LeaseRevoke }), "answer");
+  assert.equal(await send("ann", { shape: KV.Compact }), "answer");
+  assert.equal(await send("ann", { shape: Lease.LeaseLeases }), refused);
+  assert.equal(await send("ann", { shape: Lease.LeaseTimeToLive }), refused);
   await clock.advance(500);
-  assert.deepEqual([await ask("ann"), await ask("ann")], ["answer", refused]);
+  assert.deepEqual([await send("ann"), await send("ann")], ["answer", refused]);
 });
 
 test("bytes are in flight until the request completes and a large response is read", async () => {
-  const { ask, openCallAs } = setUp({ bytesInFlight: 1_000_000 });
+  const { send, openCallAs } = setUp({ bytesInFlight: 1_000_000 });
   const refused = 'etcdserver: limit of user "ann" exceeded: bytes-in-flight, at most 1000000';
-  assert.equal(await ask("ann", { bytes: 1_000_001 }), refused);
+  assert.equal(await send("ann", { bytes: 1_000_001 }), refused);
   const large = () => new LargeMessage({ length: 600_000, pull: () => undefined });
   const call = openCallAs("ann");
-  assert.ok((await ask("ann", { answer: large(), call })) instanceof LargeMessage);
-  assert.equal(await ask("ann", { answer: large() }), refused);
-  assert.equal(await ask("ann", { bytes: 400_001 }), refused);
+  assert.ok((await send("ann", { answer: large(), call })) instanceof LargeMessage);
+  assert.equal(await send("ann", { answer: large() }), refused);
+  assert.equal(await send("ann", { bytes: 400_001 }), refused);
   call.giveUp();
-  assert.ok((await ask("ann", { answer: large() })) instanceof LargeMessage);
+  assert.ok((await send("ann", { answer: large() })) instanceof LargeMessage);
 });
 
 test("watches of all open streams of a user are counted", () => {
@@ -125,14 +125,14 @@ test("a full prefix accepts no further keys or bytes, but replacements of the sa
   const below = (limits: PrefixLimits) => setUp({ prefixes: new Map([["a/", limits]]) }, stored);
   const keys = below({ keys: 2, bytes: undefined });
   const refused = 'etcdserver: limit of user "ann" exceeded: ';
-  assert.equal(await keys.ask("ann", put("a/3", 9)), `${refused}keys below "a/", at most 2`);
-  assert.equal(await keys.ask("ann", put("a/1", 999)), "answer");
-  assert.equal(await keys.ask("ann", put("b", 9)), "answer");
+  assert.equal(await keys.send("ann", put("a/3", 9)), `${refused}keys below "a/", at most 2`);
+  assert.equal(await keys.send("ann", put("a/1", 999)), "answer");
+  assert.equal(await keys.send("ann", put("b", 9)), "answer");
   const bytes = below({ keys: undefined, bytes: 100 });
-  assert.equal(await bytes.ask("ann", put("a/1", 50)), "answer");
-  assert.equal(await bytes.ask("ann", put("a/1", 51)), `${refused}bytes below "a/", at most 100`);
+  assert.equal(await bytes.send("ann", put("a/1", 50)), "answer");
+  assert.equal(await bytes.send("ann", put("a/1", 51)), `${refused}bytes below "a/", at most 100`);
   const overfull = below({ keys: 1, bytes: 10 });
-  assert.equal(await overfull.ask("ann", put("a/1", 20)), "answer");
+  assert.equal(await overfull.send("ann", put("a/1", 20)), "answer");
 });
 
 test("without authentication, the gateway header does not bypass the limits of a certificate's CN", async () => {

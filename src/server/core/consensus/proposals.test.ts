@@ -95,9 +95,9 @@ test("proposals sent to a lost leader fail once an entry of the next term is app
   proposals.appliedTerm(4);
   assert.equal(proposals.takeForwarded(answered.proposal.id), answered.proposal);
   assert.equal(proposals.count, 2);
-  const told = assert.rejects(lost.response, /timed out, possibly due to previous leader failure/);
+  const rejection = assert.rejects(lost.response, /timed out, possibly due to previous leader failure/);
   proposals.appliedTerm(5);
-  await told;
+  await rejection;
   assert.equal(proposals.takeForwarded(later.proposal.id), later.proposal);
   assert.deepEqual([proposals.count, proposals.failed], [0, 1]);
   proposals.appliedTerm(6);

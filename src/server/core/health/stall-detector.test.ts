@@ -10,8 +10,8 @@ const nobody = (): void => undefined;
 
 function patient() {
   const clock = new ManualClock();
-  const told: string[] = [];
-  const tell = (message: string): void => void told.push(message);
+  const events: string[] = [];
+  const tell = (message: string): void => void events.push(message);
   const logger: Logger = { debug: nobody, info: tell, warn: tell, error: tell };
   const handedTo: bigint[] = [];
   const causes: string[] = [];
@@ -36,15 +36,15 @@ function patient() {
       detector.check(tickMs);
     }
   };
-  return { clock, deps, care: detector, live, told, handedTo, causes };
+  return { clock, deps, care: detector, live, events, handedTo, causes };
 }
 
 test("a healthy leader stays leader", async () => {
-  const { care: detector, live, told, handedTo } = patient();
+  const { care: detector, live, events, handedTo } = patient();
   await live(60_000);
   assert.equal(detector.fault, undefined);
   assert.deepEqual(handedTo, []);
-  assert.deepEqual(told, []);
+  assert.deepEqual(events, []);
 });
 
 test("a leader with a slow disk stays until the others have committed without it", async () => {
@@ -78,7 +78,7 @@ test("a large write may take three election timeouts", async () => {
 });
 
 test("a write that takes half an election timeout makes the leader transfer leadership, once", async () => {
-  const { clock, deps, care: detector, live, told, handedTo, causes } = patient();
+  const { clock, deps, care: detector, live, events, handedTo, causes } = patient();
   await live(1_000);
   deps.writingSinceMs = clock.monotonicMs();
   await live(electionTimeoutMs / 2 - tickMs);
@@ -89,7 +89,7 @@ test("a write that takes half an election timeout makes the leader transfer lead
   await live(5_000);
   assert.deepEqual(handedTo, [2n]);
   assert.deepEqual(causes, ["disk"]);
-  assert.deepEqual(told, ["member is too slow to lead", "slow leader is transferring leadership"]);
+  assert.deepEqual(events, ["member is too slow to lead", "slow leader is transferring leadership"]);
 });
 
 test("an event loop blocked for half an election timeout makes the leader transfer leadership", async () => {
@@ -121,7 +121,7 @@ test("a disk that fills up does not wait for the pause after an earlier transfer
 });
 
 test("when the symptom has been gone for long enough the member may lead again", async () => {
-  const { clock, deps, care: detector, live, told } = patient();
+  const { clock, deps, care: detector, live, events } = patient();
   await live(1_000);
   deps.writingSinceMs = clock.monotonicMs();
   await live(1_000);
@@ -130,7 +130,7 @@ test("when the symptom has been gone for long enough the member may lead again",
   assert.notEqual(detector.fault, undefined);
   await live(tickMs);
   assert.equal(detector.fault, undefined);
-  assert.equal(told.at(-1), "member is fast enough to lead again");
+  assert.equal(events.at(-1), "member is fast enough to lead again");
 });
 
 test("a slow follower logs it and has no leadership to transfer", async () => {

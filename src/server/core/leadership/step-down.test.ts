@@ -18,9 +18,9 @@ function leave({
   ]),
   fails = false,
 } = {}) {
-  const told: string[] = [];
+  const events: string[] = [];
   const asked: bigint[] = [];
-  const tell = (message: string): void => void told.push(message);
+  const tell = (message: string): void => void events.push(message);
   const logger: Logger = { debug: tell, info: tell, warn: tell, error: tell };
   const clock = new ManualClock();
   const deps = {
@@ -42,14 +42,14 @@ function leave({
     await clock.advance(100);
     await left;
   };
-  return { deps, leaving, told, asked };
+  return { deps, leaving, events, asked };
 }
 
 test("a leader transfers leadership to the voter that has been reachable for longest", async () => {
-  const { leaving, told, asked } = leave();
+  const { leaving, events, asked } = leave();
   await leaving();
   assert.deepEqual(asked, [3n]);
-  assert.deepEqual(told, ["leadership transfer starting", "leadership transfer finished"]);
+  assert.deepEqual(events, ["leadership transfer starting", "leadership transfer finished"]);
 });
 
 test("a follower and a sole voter have no leadership to transfer", async () => {
@@ -58,7 +58,7 @@ test("a follower and a sole voter have no leadership to transfer", async () => {
   const lone = leave({ members: [voter(1n), { ...voter(2n), isLearner: true }] });
   await lone.leaving();
   assert.deepEqual(
-    [...follower.told, ...lone.told],
+    [...follower.events, ...lone.events],
     [
       "skipped leadership transfer; local server is not leader",
       "skipped leadership transfer for single voting member cluster",
@@ -70,8 +70,8 @@ test("a follower and a sole voter have no leadership to transfer", async () => {
 test("a leader stops even if the transfer fails", async () => {
   const alone = leave({ active: new Map() });
   await alone.leaving();
-  assert.deepEqual(alone.told, ["skipped leadership transfer; no voter can be reached"]);
+  assert.deepEqual(alone.events, ["skipped leadership transfer; no voter can be reached"]);
   const slow = leave({ fails: true });
   await slow.leaving();
-  assert.deepEqual(slow.told, ["leadership transfer starting", "leadership transfer failed"]);
+  assert.deepEqual(slow.events, ["leadership transfer starting", "leadership transfer failed"]);
 });

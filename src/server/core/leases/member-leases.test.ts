@@ -42,7 +42,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
   const responses: (bigint | PeerLease | Error)[] = [];
   const appliedWait = new AppliedWait(clock, 0);
   const propose = async (fields: unknown) => void proposed.push(fields);
-  const ask = async (id: bigint, lease: bigint) => {
+  const send = async (id: bigint, lease: bigint) => {
     asked.push([id, lease]);
     const response = responses.shift() ?? new Error("no response");
     if (response instanceof Error) throw response;
@@ -82,9 +82,9 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
     ids: new RequestIds(1n, 0),
     leaderClient: new LeaderClient({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
     queries: {
-      renewLease: (id, lease) => ask(id, lease) as Promise<bigint>,
+      renewLease: (id, lease) => send(id, lease) as Promise<bigint>,
       renewLeases: async () => undefined,
-      leaseTimeToLive: (id, { leaseId }) => ask(id, leaseId) as Promise<PeerLease>,
+      leaseTimeToLive: (id, { leaseId }) => send(id, leaseId) as Promise<PeerLease>,
     },
     appliedWait,
     raft,

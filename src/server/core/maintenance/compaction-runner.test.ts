@@ -8,14 +8,14 @@ import { CompactionRunner, finishCompaction } from "./compaction-runner.ts";
 function startRunner() {
   const clock = new ManualClock();
   const metrics = new Metrics().etcd;
-  const told: LogFields[] = [];
+  const logged: LogFields[] = [];
   const failures: unknown[] = [];
   const nobody = (): void => undefined;
   const logger: Logger = {
     debug: nobody,
     warn: nobody,
     error: nobody,
-    info: (message, fields) => void told.push({ message, ...fields }),
+    info: (message, fields) => void logged.push({ message, ...fields }),
   };
   const runs: { end(): void; fail(error: Error): void }[] = [];
   const store = {
@@ -34,11 +34,11 @@ function startRunner() {
     metrics,
     failed: (error) => failures.push(error),
   });
-  return { clock, metrics, told, failures, runs, store, state, runner };
+  return { clock, metrics, logged, failures, runs, store, state, runner };
 }
 
 test("a finished compaction is logged and measured once, however often it was requested", async () => {
-  const { clock, metrics, told, runs, runner, store } = startRunner();
+  const { clock, metrics, logged, runs, runner, store } = startRunner();
   runner.run();
   runner.run();
   await clock.advance(250);
@@ -46,7 +46,7 @@ test("a finished compaction is logged and measured once, however often it was re
   runs[0]!.end();
   await clock.yield();
   assert.equal(runs.length, 1);
-  assert.deepEqual(told, [
+  assert.deepEqual(logged, [
     {
       message: "finished scheduled compaction",
       "compact-revision": 7,
@@ -81,14 +81,14 @@ test("a store that fails is reported", async () => {
 
 for (const ending of ["ends", "fails"]) {
   test(`a received store's pending compaction runs after that of the replaced store ${ending}`, async () => {
-    const { clock, runs, runner, state, store, told, failures } = startRunner();
+    const { clock, runs, runner, state, store, logged, failures } = startRunner();
     runner.run();
     state.store = { ...store };
     runner.run();
     if (ending === "ends") runs[0]!.end();
     else runs[0]!.fail(new Error("superseded"));
     await clock.yield();
-    assert.deepEqual([runs.length, told, failures], [2, [], []]);
+    assert.deepEqual([runs.length, logged, failures], [2, [], []]);
   });
 }
 

@@ -17,7 +17,7 @@ const minuteMs = 60_000;
 function startUpkeep(options: Partial<MemberOptions> = {}) {
   const clock = new ManualClock();
   const metrics = new Metrics().etcd;
-  const told: string[] = [];
+  const events: string[] = [];
   const warnings: unknown[] = [];
   const logger: Logger = { debug() {}, info() {}, error() {}, warn: (...line) => void warnings.push(line) };
   const expired: bigint[] = [];
@@ -26,11 +26,11 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
     currentRevision: 5_000,
     isCompactionPending: false,
     async runCompaction() {
-      told.push("compaction");
+      events.push("compaction");
       return { compactRevision: 7, removedRecords: 5, removedBytes: 500 };
     },
   };
-  const backend = { pendingBytes: 0, commit: async () => void told.push("commit") };
+  const backend = { pendingBytes: 0, commit: async () => void events.push("commit") };
   const lessor = {
     expired: () => expired.splice(0),
     dueCheckpoints: () => [],
@@ -43,12 +43,12 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
     raft,
     alarms: {
       async raise(alarm: number) {
-        told.push(`alarm ${alarm}`);
+        events.push(`alarm ${alarm}`);
         if (deps.alarmRefusal !== undefined) throw deps.alarmRefusal;
       },
     },
-    kv: { compact: async ({ revision }: { revision: bigint }) => void told.push(`compact ${revision}`) },
-    leases: { revokeExpired: async (id: bigint) => void told.push(`revoke ${id}`) },
+    kv: { compact: async ({ revision }: { revision: bigint }) => void events.push(`compact ${revision}`) },
+    leases: { revokeExpired: async (id: bigint) => void events.push(`revoke ${id}`) },
   };
   const upkeep = new Maintenance(optionsInTest({ name: "m", initialCluster: [], ...options }), {
     state: { backend, store, lessor } as unknown as LiveState,
@@ -58,76 +58,76 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
     member: member as unknown as Member,
     failed: (error) => void failures.push(error),
   });
-  return { clock, metrics, told, warnings, expired, failures, store, raft, deps, upkeep };
+  return { clock, metrics, events, warnings, expired, failures, store, raft, deps, upkeep };
 }
 
 test("applied entries are committed to the store in time, and measured, until the end", async () => {
-  const { clock, metrics, told, upkeep } = startUpkeep({ backendBatchIntervalMs: 50 });
+  const { clock, metrics, events, upkeep } = startUpkeep({ backendBatchIntervalMs: 50 });
   upkeep.applied(1);
   await clock.advance(50);
-  assert.deepEqual(told, ["commit"]);
+  assert.deepEqual(events, ["commit"]);
   await clock.yield();
   assert.equal(metrics.etcd_disk_backend_commit_duration_seconds.count, 1);
   upkeep.stop();
   upkeep.applied(2);
   await clock.advance(50);
-  assert.deepEqual(told, ["commit", "commit"]);
+  assert.deepEqual(events, ["commit", "commit"]);
   upkeep.applied(3);
   upkeep.stopCommits();
   await clock.advance(minuteMs);
-  assert.deepEqual(told, ["commit", "commit"]);
+  assert.deepEqual(events, ["commit", "commit"]);
 });
 
 test("an interrupted compaction is finished at startup, and a new one when it is requested", () => {
-  const { told, store, upkeep } = startUpkeep();
+  const { events, store, upkeep } = startUpkeep();
   upkeep.start();
   upkeep.compact();
-  assert.deepEqual(told, []);
+  assert.deepEqual(events, []);
   store.isCompactionPending = true;
   upkeep.compact();
-  assert.deepEqual(told, ["compaction"]);
+  assert.deepEqual(events, ["compaction"]);
   const interrupted = startUpkeep();
   interrupted.store.isCompactionPending = true;
   interrupted.upkeep.start();
-  assert.deepEqual(interrupted.told, ["compaction"]);
+  assert.deepEqual(interrupted.events, ["compaction"]);
 });
 
 test("only the leader compacts automatically, as configured", async () => {
   const autoCompaction = { kind: "revision", revisions: 1_000 } as const;
-  const { clock, told, store, raft, upkeep } = startUpkeep({ autoCompaction });
+  const { clock, events, store, raft, upkeep } = startUpkeep({ autoCompaction });
   upkeep.start();
   await clock.advance(5 * minuteMs);
-  assert.deepEqual(told, ["compact 4000"]);
+  assert.deepEqual(events, ["compact 4000"]);
   raft.isLeader = false;
   store.currentRevision = 9_000;
   await clock.advance(5 * minuteMs);
   upkeep.stop();
   raft.isLeader = true;
   await clock.advance(5 * minuteMs);
-  assert.deepEqual(told, ["compact 4000"]);
+  assert.deepEqual(events, ["compact 4000"]);
 });
 
 test("expired leases are revoked through the log, and counted", async () => {
-  const { clock, metrics, told, expired, upkeep } = startUpkeep();
+  const { clock, metrics, events, expired, upkeep } = startUpkeep();
   expired.push(7n, 8n);
   await clock.advance(leaseExpiryIntervalMs);
-  assert.deepEqual(told, ["revoke 7", "revoke 8"]);
+  assert.deepEqual(events, ["revoke 7", "revoke 8"]);
   assert.equal(metrics.etcd_debugging_server_lease_expired_total.value, 2);
   upkeep.stop();
   expired.push(9n);
   await clock.advance(leaseExpiryIntervalMs);
-  assert.equal(told.length, 2);
+  assert.equal(events.length, 2);
 });
 
 test("a member without space raises an alarm; if it cannot, it logs an error", async () => {
-  const { clock, told, warnings, failures, deps, upkeep } = startUpkeep();
+  const { clock, events, warnings, failures, deps, upkeep } = startUpkeep();
   const alarm = `alarm ${etcdserverpb.AlarmType.NOSPACE}`;
   upkeep.spaceExhausted();
   await clock.yield();
-  assert.deepEqual([told, warnings], [[alarm], []]);
+  assert.deepEqual([events, warnings], [[alarm], []]);
   deps.alarmRefusal = etcdError("Timeout");
   upkeep.spaceExhausted();
   await clock.yield();
-  assert.deepEqual([told, failures], [[alarm, alarm], []]);
+  assert.deepEqual([events, failures], [[alarm, alarm], []]);
   assert.equal(warnings.length, 1);
 });

@@ -37,9 +37,9 @@ test("a member with a full disk adds one alarm of its own to the cluster's", () 
     [2n, CORRUPT],
     [1n, NOSPACE],
   ]);
-  const told = memberWith([[1n, NOSPACE]]);
-  told.disk.fault = "no space left";
-  assert.deepEqual(told.active(), [[1n, NOSPACE]]);
+  const alarmed = memberWith([[1n, NOSPACE]]);
+  alarmed.disk.fault = "no space left";
+  assert.deepEqual(alarmed.active(), [[1n, NOSPACE]]);
 });
 
 test("alarms are read from the cluster, or from this member only while nothing can be written", async () => {

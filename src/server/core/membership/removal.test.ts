@@ -5,8 +5,8 @@ import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { Removal, removedText } from "./removal.ts";
 
 test("a removed member logs it once and must stop a second later", async () => {
-  const told: string[] = [];
-  const tell = (message: string): void => void told.push(message);
+  const events: string[] = [];
+  const tell = (message: string): void => void events.push(message);
   const logger: Logger = { debug: tell, info: tell, warn: tell, error: tell };
   const clock = new ManualClock();
   const removal = new Removal(clock, logger);
@@ -16,7 +16,7 @@ test("a removed member logs it once and must stop a second later", async () => {
   });
   removal.begin();
   removal.begin();
-  assert.deepEqual(told, [removedText, "data-dir used by this member must be removed"]);
+  assert.deepEqual(events, [removedText, "data-dir used by this member must be removed"]);
   await clock.advance(999);
   assert.equal(isDue, false);
   await clock.advance(1);

@@ -5,20 +5,20 @@ import { PeerRegistry } from "./peer-registry.ts";
 
 function startRoster() {
   const removed = new Set<bigint>();
-  const told: string[] = [];
+  const events: string[] = [];
   const cluster = {
     list: [] as ClusterMember[],
     members: () => cluster.list,
     isRemoved: (id: bigint) => removed.has(id),
   };
   const transport = {
-    setMember: (id: bigint, urls: readonly string[]) => void told.push(`set ${id} ${urls.join()}`),
-    removeMember: (id: bigint) => void told.push(`remove ${id}`),
+    setMember: (id: bigint, urls: readonly string[]) => void events.push(`set ${id} ${urls.join()}`),
+    removeMember: (id: bigint) => void events.push(`remove ${id}`),
   };
   const roster = new PeerRegistry({ transport, cluster, ownId: 1n });
   const update = (): string[] => {
     roster.update();
-    return told.splice(0);
+    return events.splice(0);
   };
   return { cluster, removed, update };
 }

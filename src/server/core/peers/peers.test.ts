@@ -12,16 +12,16 @@ import { Peers } from "./peers.ts";
 
 /** Member 1, with a record of the calls to its raft node and its transport. */
 function startPeers() {
-  const told: string[] = [];
+  const events: string[] = [];
   const raft = {
     canPropose: true,
     lostEntries: false,
     step({ type }: ReceivedMessage) {
       if (raft.lostEntries) throw new RaftError("corruptState", "entries were lost");
-      told.push(`step ${type}`);
+      events.push(`step ${type}`);
     },
-    reportUnreachable: (id: bigint) => void told.push(`unreachable ${id}`),
-    reportSnapshot: (id: bigint, ok: boolean) => void told.push(`snapshot ${id} ${ok}`),
+    reportUnreachable: (id: bigint) => void events.push(`unreachable ${id}`),
+    reportSnapshot: (id: bigint, ok: boolean) => void events.push(`snapshot ${id} ${ok}`),
   };
   const members = [
     { id: 1n, peerUrls: ["http://a"] },
@@ -29,19 +29,19 @@ function startPeers() {
   ];
   const transport: PeerTransport = {
     ...noPeers(),
-    send: (messages) => void told.push(`send ${messages.length}`),
-    sendSnapshot: (message) => void told.push(`send snapshot to ${message.to}`),
-    setMember: (id, urls) => void told.push(`set ${id} ${urls.join()}`),
+    send: (messages) => void events.push(`send ${messages.length}`),
+    sendSnapshot: (message) => void events.push(`send snapshot to ${message.to}`),
+    setMember: (id, urls) => void events.push(`set ${id} ${urls.join()}`),
     activeSinceMs: (id) => (id === 2n ? 17 : undefined),
-    stop: async () => void told.push("transport stopped"),
+    stop: async () => void events.push("transport stopped"),
   };
   let handler: PeerHandler | undefined;
   const peers = new Peers({
     identity: { memberId: 1n, clusterId: 9n },
     raft: raft as unknown as RaftNode,
     loop: {
-      poke: () => void told.push("poke"),
-      run: () => void told.push("run"),
+      poke: () => void events.push("poke"),
+      run: () => void events.push("run"),
       writeUnderWay: undefined,
     } as unknown as RaftLoop,
     cluster: { members: () => members, isRemoved: () => false } as unknown as Cluster,
@@ -54,75 +54,75 @@ function startPeers() {
       handler = given;
       return transport;
     },
-    receiveSnapshot: async () => void told.push("snapshot received"),
+    receiveSnapshot: async () => void events.push("snapshot received"),
     interrupted() {},
-    gone: (id) => void told.push(`gone ${id}`),
-    removed: () => void told.push("removed"),
-    failed: () => void told.push("failed"),
+    gone: (id) => void events.push(`gone ${id}`),
+    removed: () => void events.push("removed"),
+    failed: () => void events.push("failed"),
   });
   assert.ok(handler !== undefined);
-  const said = (): string[] => told.splice(0);
-  return { peers, handler, transport, raft, said };
+  const takeEvents = (): string[] => events.splice(0);
+  return { peers, handler, transport, raft, takeEvents };
 }
 
 const append = testMessage({ type: MessageType.app, from: 2n, to: 1n });
 
 test("messages of other members are passed to the raft node, and the loop runs", () => {
-  const { peers, handler, said } = startPeers();
+  const { peers, handler, takeEvents } = startPeers();
   handler.receive(append);
-  assert.deepEqual(said(), [`step ${MessageType.app}`, "run"]);
+  assert.deepEqual(takeEvents(), [`step ${MessageType.app}`, "run"]);
   peers.deliver(append);
-  assert.deepEqual(said(), [`step ${MessageType.app}`, "run"]);
+  assert.deepEqual(takeEvents(), [`step ${MessageType.app}`, "run"]);
 });
 
 test("unreachable members and results of snapshots are reported to the raft node, and the loop runs", () => {
-  const { handler, said } = startPeers();
+  const { handler, takeEvents } = startPeers();
   handler.unreachable(2n);
-  assert.deepEqual(said(), ["unreachable 2", "poke"]);
+  assert.deepEqual(takeEvents(), ["unreachable 2", "poke"]);
   handler.snapshotSent(2n, false);
-  assert.deepEqual(said(), ["snapshot 2 false", "poke"]);
+  assert.deepEqual(takeEvents(), ["snapshot 2 false", "poke"]);
 });
 
 test("other requests are passed to the responsible components", async () => {
-  const { handler, said } = startPeers();
+  const { handler, takeEvents } = startPeers();
   await handler.receiveSnapshot(append, { format: "bolt", chunks: (async function* () {})() });
   handler.gone(2n);
   handler.removed();
-  assert.deepEqual(said(), ["snapshot received", "gone 2", "removed"]);
+  assert.deepEqual(takeEvents(), ["snapshot received", "gone 2", "removed"]);
   assert.equal(handler.clusterVersion(), "3.5.0");
 });
 
 test("this member's messages are passed to the transport, which knows the other members", () => {
-  const { peers, transport, said } = startPeers();
+  const { peers, transport, takeEvents } = startPeers();
   peers.membersChanged();
   peers.send([append, append]);
   const body = { format: "bolt" as const, sizeBytes: 0, chunks: async function* () {}, close() {} };
   peers.sendSnapshot(testMessage({ type: MessageType.snap, to: 2n }), body);
-  assert.deepEqual(said(), ["set 2 http://b", "send 2", "send snapshot to 2"]);
+  assert.deepEqual(takeEvents(), ["set 2 http://b", "send 2", "send snapshot to 2"]);
   assert.deepEqual([peers.activeSinceMs(2n), peers.activeSinceMs(3n)], [17, undefined]);
   assert.equal(peers.queries, transport.queries);
 });
 
 test("a proposal waits for a leader", () => {
-  const { peers, handler, raft, said } = startPeers();
+  const { peers, handler, raft, takeEvents } = startPeers();
   raft.canPropose = false;
   const entries = [{ term: 0, index: 0, type: 0, data: Buffer.from("x") }] as const;
   handler.receive(testMessage({ type: MessageType.prop, from: 2n, to: 1n, term: 0, entries }));
   peers.retryHeld();
-  assert.deepEqual(said(), []);
+  assert.deepEqual(takeEvents(), []);
   raft.canPropose = true;
   peers.retryHeld();
-  assert.deepEqual(said(), [`step ${MessageType.prop}`, "poke"]);
+  assert.deepEqual(takeEvents(), [`step ${MessageType.prop}`, "poke"]);
 });
 
 test("a member that has lost committed entries fails, and a stopped one ignores messages", async () => {
   const broken = startPeers();
   broken.raft.lostEntries = true;
   broken.handler.receive(append);
-  assert.deepEqual(broken.said(), ["failed"]);
-  const { peers, handler, said } = startPeers();
+  assert.deepEqual(broken.takeEvents(), ["failed"]);
+  const { peers, handler, takeEvents } = startPeers();
   await peers.stop();
-  assert.deepEqual(said(), ["transport stopped"]);
+  assert.deepEqual(takeEvents(), ["transport stopped"]);
   handler.receive(append);
-  assert.deepEqual(said(), []);
+  assert.deepEqual(takeEvents(), []);
 });

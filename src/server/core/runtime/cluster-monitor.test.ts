@@ -16,7 +16,7 @@ import { ClusterMonitor } from "./cluster-monitor.ts";
 /** Member 1 of two; the checks themselves have their own tests. */
 function startCare(options: Partial<MemberOptions> = {}) {
   const clock = new ManualClock();
-  const told: string[] = [];
+  const events: string[] = [];
   const quiet = (): void => undefined;
   const logger: Logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
   const peer = { hash: 11, compactRevision: 1, revision: 9 };
@@ -31,7 +31,7 @@ function startCare(options: Partial<MemberOptions> = {}) {
     member: {
       raft,
       downgrades: { cancel: unused },
-      alarms: { raise: async (alarm: number, member: bigint) => void told.push(`alarm ${alarm} of ${member}`) },
+      alarms: { raise: async (alarm: number, member: bigint) => void events.push(`alarm ${alarm} of ${member}`) },
     } as unknown as Member,
     cluster: {
       versions,
@@ -48,11 +48,11 @@ function startCare(options: Partial<MemberOptions> = {}) {
     } as unknown as LiveState,
     proposer: {
       async request({ clusterVersionSet }: { clusterVersionSet: { ver: string } }) {
-        told.push(`version ${clusterVersionSet.ver}`);
+        events.push(`version ${clusterVersionSet.ver}`);
         versions.clusterVersion = clusterVersionSet.ver;
       },
     } as unknown as Proposer,
-    barrier: { wait: async () => void told.push("barrier") } as unknown as ReadBarrier,
+    barrier: { wait: async () => void events.push("barrier") } as unknown as ReadBarrier,
     queries: {
       version: async () => ({ server: "3.5.17", cluster: "3.5.0", isFlexible: false }),
       hashKv: async () => peer,
@@ -68,22 +68,22 @@ function startCare(options: Partial<MemberOptions> = {}) {
     await clock.advance(ms);
     for (let turn = 0; turn < 5; turn++) await clock.yield();
   };
-  return { clock, told, peer, raft, versions, monitor: care, pass };
+  return { clock, events, peer, raft, versions, monitor: care, pass };
 }
 
 test("a new leader sets the cluster's version, and monitors it until it stops", async () => {
-  const { told, versions, monitor, pass } = startCare();
+  const { events, versions, monitor, pass } = startCare();
   monitor.start();
   monitor.lead();
   await pass(0);
-  assert.deepEqual(told, ["barrier", "version 3.5.0"]);
+  assert.deepEqual(events, ["barrier", "version 3.5.0"]);
   versions.clusterVersion = "3.4.0";
   await pass(versionIntervalMs);
-  assert.deepEqual(told, ["barrier", "version 3.5.0", "version 3.5.0"]);
+  assert.deepEqual(events, ["barrier", "version 3.5.0", "version 3.5.0"]);
   monitor.stop();
   versions.clusterVersion = "3.4.0";
   await pass(versionIntervalMs);
-  assert.equal(told.length, 3);
+  assert.equal(events.length, 3);
 });
 
 test("a member with different data than another one does not start", async () => {
@@ -94,19 +94,19 @@ test("a member with different data than another one does not start", async () =>
 });
 
 test("the leader compares data at the configured interval, and raises an alarm for a corrupt cluster", async () => {
-  const { clock, told, peer, raft, monitor, pass } = startCare({ corruptCheckMs: 1_000 });
+  const { clock, events, peer, raft, monitor, pass } = startCare({ corruptCheckMs: 1_000 });
   monitor.start();
   await pass(1_000);
-  assert.ok(told.length > 0 && told.every((line) => line === "barrier"), told.join());
+  assert.ok(events.length > 0 && events.every((line) => line === "barrier"), events.join());
   peer.hash = 12;
   raft.isLeader = false;
-  told.length = 0;
+  events.length = 0;
   await pass(1_000);
-  assert.deepEqual(told, []);
+  assert.deepEqual(events, []);
   raft.isLeader = true;
   await pass(1_000);
   assert.deepEqual(
-    told.filter((line) => line !== "barrier"),
+    events.filter((line) => line !== "barrier"),
     [`alarm ${etcdserverpb.AlarmType.CORRUPT} of 0`],
   );
   monitor.stop();

@@ -7,7 +7,7 @@ import { EventDispatcher } from "./event-dispatcher.ts";
 
 /** Member 1 of a cluster that records all notifications in order. */
 function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
-  const told: string[] = [];
+  const events: string[] = [];
   const raft = {
     id: 1n,
     term: 4,
@@ -18,67 +18,67 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
     voters,
     votersOutgoing: [] as readonly bigint[],
     confState: () => ({ voters: raft.voters, learners: [8n], votersOutgoing: raft.votersOutgoing }),
-    applied: (index: number) => void told.push(`raft applied ${index}`),
+    applied: (index: number) => void events.push(`raft applied ${index}`),
     applyConfChange() {
-      told.push("raft changes its configuration");
+      events.push("raft changes its configuration");
       return raft.confState();
     },
-    campaign: () => void told.push("campaign"),
+    campaign: () => void events.push("campaign"),
   };
   const applier = { applied: 0, appliedTerm: 3 };
   const removed = new Set<bigint>();
   const leadership = {
     successor: undefined as bigint | undefined,
-    applied: (index: number) => void told.push(`leadership applied ${index}`),
-    changed: ({ role }: { readonly role: string }) => void told.push(`leadership ${role}`),
-    gone: (id: bigint) => void told.push(`leadership: ${id} is gone`),
-    transferLeadership: (to: bigint) => void told.push(`hand over to ${to}`),
+    applied: (index: number) => void events.push(`leadership applied ${index}`),
+    changed: ({ role }: { readonly role: string }) => void events.push(`leadership ${role}`),
+    gone: (id: bigint) => void events.push(`leadership: ${id} is gone`),
+    transferLeadership: (to: bigint) => void events.push(`hand over to ${to}`),
   };
   const dispatcher = new EventDispatcher();
   dispatcher.connect({
     ownId: 1n,
     raft: raft as unknown as RaftNode,
-    loop: { poke: () => void told.push("poke") },
-    state: { replace: () => void told.push("state replaced") },
+    loop: { poke: () => void events.push("poke") },
+    state: { replace: () => void events.push("state replaced") },
     cluster: {
       applyConfChange(_entry, { isNew, learners, apply }) {
-        told.push(`cluster changes: ${isNew ? "new" : "known"}, learners ${learners}`);
+        events.push(`cluster changes: ${isNew ? "new" : "known"}, learners ${learners}`);
         apply({ id: 0n, type: 0, nodeId: 3n, context: Buffer.alloc(0) });
         return [];
       },
       isRemoved: (id) => removed.has(id),
-      replaceMembership: () => void told.push("membership replaced"),
+      replaceMembership: () => void events.push("membership replaced"),
     },
     applier,
     barrier: {
-      applied: (index) => void told.push(`barrier applied ${index}`),
-      leaderChanged: () => void told.push("barrier: another leader"),
+      applied: (index) => void events.push(`barrier applied ${index}`),
+      leaderChanged: () => void events.push("barrier: another leader"),
     },
-    proposals: { leaderGone: (term) => void told.push(`proposals: leader of ${term} gone`) },
+    proposals: { leaderGone: (term) => void events.push(`proposals: leader of ${term} gone`) },
     proposer: {
-      retryLeaderless: () => void told.push("propose again"),
+      retryLeaderless: () => void events.push("propose again"),
     },
     snapshots: {
       applied: ({ index, term, confState }) =>
-        void told.push(`snapshots applied ${index}@${term} by ${confState.voters}`),
-      replaced: (index) => void told.push(`snapshots replaced ${index}`),
+        void events.push(`snapshots applied ${index}@${term} by ${confState.voters}`),
+      replaced: (index) => void events.push(`snapshots replaced ${index}`),
     },
     maintenance: {
-      applied: (index) => void told.push(`upkeep applied ${index}`),
-      compact: () => void told.push("compact"),
+      applied: (index) => void events.push(`upkeep applied ${index}`),
+      compact: () => void events.push("compact"),
     },
     leadership,
-    appliedWait: { applied: (index) => void told.push(`waiters applied ${index}`) },
+    appliedWait: { applied: (index) => void events.push(`waiters applied ${index}`) },
     peers: {
-      membersChanged: () => void told.push("peers changed"),
-      retryHeld: () => void told.push("held again"),
+      membersChanged: () => void events.push("peers changed"),
+      retryHeld: () => void events.push("held again"),
       stats: { leaderChanged: () => undefined },
     },
-    monitor: { lead: () => void told.push("care leads") },
-    removal: { begin: () => void told.push("removal") },
-    v2Expiry: { applied: () => void told.push("v2 keys expire") },
+    monitor: { lead: () => void events.push("care leads") },
+    removal: { begin: () => void events.push("removal") },
+    v2Expiry: { applied: () => void events.push("v2 keys expire") },
   });
-  const heard = (): string[] => told.splice(0);
+  const heard = (): string[] => events.splice(0);
   return { dispatcher, raft, applier, leadership, removed, heard };
 }
 

@@ -34,8 +34,8 @@ export class MemoryNetwork {
   };
 
   /** Reports member `gone` as gone to the given members, whether it is or not. */
-  reportGone(gone: bigint, told: readonly bigint[]): void {
-    for (const id of told) this.#handlers.get(id)?.gone(gone);
+  reportGone(gone: bigint, notified: readonly bigint[]): void {
+    for (const id of notified) this.#handlers.get(id)?.gone(gone);
   }
 
   #isCut(a: bigint, b: bigint): boolean {

@@ -97,7 +97,7 @@ test("the hub is ticked more often if the progress interval is short", async () 
 
 test("progress notifications are up to a tenth of the interval late", () => {
   const random = new SeededRandom(1);
-  const told = Array.from({ length: 100 }, () => progressIntervalMs(1_000, random));
-  assert.ok(told.every((ms) => ms >= 1_000 && ms < 1_100));
-  assert.ok(new Set(told).size > 10);
+  const intervalsMs = Array.from({ length: 100 }, () => progressIntervalMs(1_000, random));
+  assert.ok(intervalsMs.every((ms) => ms >= 1_000 && ms < 1_100));
+  assert.ok(new Set(intervalsMs).size > 10);
 });

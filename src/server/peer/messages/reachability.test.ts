@@ -9,7 +9,7 @@ const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNR
 const [one, two] = ["http://one:2380", "http://two:2380"] as const;
 
 function start(urls: readonly string[]) {
-  const told = { gone: 0 };
+  const counts = { gone: 0 };
   const nothing = (): void => undefined;
   const picker = new UrlPicker(urls);
   const reachability = new Reachability("a", {
@@ -17,7 +17,7 @@ function start(urls: readonly string[]) {
     logger: { debug: nothing, info: nothing, warn: nothing, error: nothing },
     metrics: noPeerMetrics,
     picker,
-    onGone: () => void told.gone++,
+    onGone: () => void counts.gone++,
   });
   const open = (): void => {
     reachability.streamOpened();
@@ -27,57 +27,57 @@ function start(urls: readonly string[]) {
     reachability.streamClosed("reset");
     reachability.streamClosed("reset");
   };
-  return { reachability, picker, told, open, breakOff };
+  return { reachability, picker, counts, open, breakOff };
 }
 
 test("a member is gone once its streams broke and all of its URLs refuse, which is reported once", () => {
-  const { reachability, told, open, breakOff } = start([one, two]);
+  const { reachability, counts, open, breakOff } = start([one, two]);
   open();
   breakOff();
   reachability.dialFailed(one, refused);
-  assert.equal(told.gone, 0);
+  assert.equal(counts.gone, 0);
   reachability.dialFailed(two, refused);
-  assert.equal(told.gone, 1);
+  assert.equal(counts.gone, 1);
   reachability.dialFailed(one, refused);
   reachability.dialFailed(two, refused);
-  assert.equal(told.gone, 1);
+  assert.equal(counts.gone, 1);
   open();
   breakOff();
   reachability.dialFailed(two, refused);
   reachability.dialFailed(one, refused);
-  assert.equal(told.gone, 2);
+  assert.equal(counts.gone, 2);
 });
 
 test("a member that was never reached, or has a stream open, is not gone", () => {
-  const { reachability, told, open } = start([one]);
+  const { reachability, counts, open } = start([one]);
   reachability.dialFailed(one, refused);
   open();
   reachability.streamClosed("reset");
   reachability.dialFailed(one, refused);
-  assert.equal(told.gone, 0);
+  assert.equal(counts.gone, 0);
   reachability.streamClosed("reset");
   reachability.dialFailed(one, refused);
-  assert.equal(told.gone, 1);
+  assert.equal(counts.gone, 1);
 });
 
 test("a stream closed by this member means nothing", () => {
-  const { reachability, told, open } = start([one]);
+  const { reachability, counts, open } = start([one]);
   open();
   reachability.streamClosed();
   reachability.streamClosed();
   reachability.dialFailed(one, refused);
-  assert.equal(told.gone, 0);
+  assert.equal(counts.gone, 0);
 });
 
 test("a URL that responds or times out no longer counts as refusing, nor does a new one", () => {
-  const { reachability, picker, told, open, breakOff } = start([one, two]);
+  const { reachability, picker, counts, open, breakOff } = start([one, two]);
   open();
   breakOff();
   reachability.dialFailed(one, refused);
   reachability.dialFailed(one, "no response within 5000 ms");
   reachability.dialFailed(two, refused);
-  assert.equal(told.gone, 0);
+  assert.equal(counts.gone, 0);
   picker.update([two, "http://three:2380"]);
   reachability.dialFailed(two, refused);
-  assert.equal(told.gone, 0);
+  assert.equal(counts.gone, 0);
 });

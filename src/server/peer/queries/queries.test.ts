@@ -64,10 +64,10 @@ test("leases are renewed and looked up at another member", async (t) => {
     },
   });
   assert.equal(await queries.renewLease(2n, -3n), -6n);
-  const ask = (leaseId: bigint, withKeys: boolean) => queries.leaseTimeToLive(2n, { leaseId, keys: withKeys });
-  assert.deepEqual(await ask(60n, true), { ttl: 7n, grantedTtl: 60n, keys });
-  assert.deepEqual(await ask(60n, false), { ttl: 7n, grantedTtl: 60n, keys: [] });
-  assert.deepEqual(await ask(404n, false), { ttl: -1n, grantedTtl: 0n, keys: [] });
+  const send = (leaseId: bigint, withKeys: boolean) => queries.leaseTimeToLive(2n, { leaseId, keys: withKeys });
+  assert.deepEqual(await send(60n, true), { ttl: 7n, grantedTtl: 60n, keys });
+  assert.deepEqual(await send(60n, false), { ttl: 7n, grantedTtl: 60n, keys: [] });
+  assert.deepEqual(await send(404n, false), { ttl: -1n, grantedTtl: 0n, keys: [] });
 });
 
 test("another member promotes a learner, and computes a hash", async (t) => {
@@ -103,9 +103,9 @@ test("errors of another member arrive as they were thrown there", async (t) => {
     ["Compacted", () => queries.hashKv(2n, 5)],
     ["FutureRev", () => queries.hashKv(2n, 5)],
   ];
-  for (const [expected, ask] of asked) {
+  for (const [expected, send] of asked) {
     kind = expected;
-    await assert.rejects(ask(), { name: "EtcdError", kind: expected }, expected);
+    await assert.rejects(send(), { name: "EtcdError", kind: expected }, expected);
   }
 });
 

@@ -64,8 +64,8 @@ interface SnapshotStatus {
 }
 
 async function statusOf(path: string): Promise<SnapshotStatus> {
-  const said = JSON.parse(await snapshotTool(["status", path, "-w", "json"]));
-  const { hash, revision, totalKey, totalSize } = said;
+  const output = JSON.parse(await snapshotTool(["status", path, "-w", "json"]));
+  const { hash, revision, totalKey, totalSize } = output;
   return { hash, revision, totalKey, totalSize };
 }
 

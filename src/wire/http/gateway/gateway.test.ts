@@ -25,8 +25,8 @@ function setUp({ isAuthEnabled = false, valueBytes = 0 } = {}) {
     maxReceiveBytes: 1_000,
   });
   const gateway = jsonGateway({ calls, clock, receiveBytesMax: 1_000, isAuthEnabled: () => isAuthEnabled });
-  const ask = (body: string, more: Partial<HttpRequest> = {}) => gateway(post(body, more));
-  return { ask, heard };
+  const send = (body: string, more: Partial<HttpRequest> = {}) => gateway(post(body, more));
+  return { send, heard };
 }
 
 function post(body: string, more: Partial<HttpRequest>): HttpRequest {
@@ -60,51 +60,51 @@ function shown({ status, body }: HttpResponse): unknown {
 }
 
 test("tokens and metadata go with the call, other headers do not", async () => {
-  const { ask, heard } = setUp();
+  const { send, heard } = setUp();
   const headers = new Map([
     ["authorization", "Bearer x"],
     ["grpc-metadata-hasleader", "true"],
     ["cookie", "token=y"],
   ]);
-  assert.equal((await ask('{"key":"YQ=="}', { headers })).status, 200);
+  assert.equal((await send('{"key":"YQ=="}', { headers })).status, 200);
   // The first field marks the gateway.
   assert.deepEqual(heard, ["grpcgateway-accept=", "authorization=Bearer x", "hasleader=true"]);
 });
 
 test("a client certificate with a CN is rejected while authentication is enabled", async () => {
   const named = { isTls: true, peer: peerNamed("root") };
-  assert.equal((await setUp().ask("{}", named)).status, 200);
-  const { ask } = setUp({ isAuthEnabled: true });
-  assert.deepEqual(shown(await ask("{}", named)), [
+  assert.equal((await setUp().send("{}", named)).status, 200);
+  const { send } = setUp({ isAuthEnabled: true });
+  assert.deepEqual(shown(await send("{}", named)), [
     400,
     "CommonName of client sending a request against gateway will be ignored and not used as expected\n",
   ]);
-  assert.equal((await ask("{}", { isTls: true, peer: peerNamed("") })).status, 200);
+  assert.equal((await send("{}", { isTls: true, peer: peerNamed("") })).status, 200);
 });
 
 test("JSON may be eight times as long as its encoded message", async () => {
-  const { ask } = setUp();
+  const { send } = setUp();
   const blanks = " ".repeat(7_900);
-  assert.equal((await ask(`{${blanks}"key":"YQ=="}`)).status, 200);
-  assert.deepEqual(shown(await ask(`{${blanks}${blanks}}`)), [
+  assert.equal((await send(`{${blanks}"key":"YQ=="}`)).status, 200);
+  assert.deepEqual(shown(await send(`{${blanks}${blanks}}`)), [
     429,
     '{"code":8,"message":"etcdserver: request is too large: its JSON has more than 8000 bytes","error":"etcdserver: request is too large: its JSON has more than 8000 bytes"}',
   ]);
 });
 
 test("a method that the server does not have is not implemented", async () => {
-  const { ask } = setUp();
+  const { send } = setUp();
   const path = "/v3/kv/compaction";
-  assert.deepEqual(shown(await ask("{}", { path })), [
+  assert.deepEqual(shown(await send("{}", { path })), [
     501,
     '{"code":12,"message":"Not Implemented","error":"Not Implemented"}',
   ]);
 });
 
 test("a large response counts against the budget until it is released, even if its body is never read", async () => {
-  const { ask } = setUp({ valueBytes: 100_000 });
+  const { send } = setUp({ valueBytes: 100_000 });
   const memory = unlimitedReservation();
-  const response = await ask("{}", { memory });
+  const response = await send("{}", { memory });
   assert.ok(memory.bytes > 100_000);
   response.release?.();
   assert.equal(memory.bytes, 0);

@@ -13,7 +13,7 @@ const { LeaseGrant, LeaseKeepAlive, LeaseRevoke } = services["etcdserverpb.Lease
 export async function renewTogether(t: TestContext): Promise<number> {
   const { member, client } = await setUp(t);
   const request = etcdserverpb.LeaseGrantRequest.create({ ttl: 60n });
-  const { id } = await client.ask(LeaseGrant, request);
+  const { id } = await client.request(LeaseGrant, request);
   const renewal = etcdserverpb.LeaseKeepAliveRequest.create({ id });
   const renew = async () => {
     const outcome = await client.exchange(LeaseKeepAlive, renewal);
@@ -24,7 +24,7 @@ export async function renewTogether(t: TestContext): Promise<number> {
   assert.deepEqual([...new Set(responses)], [60n]);
   const { body = "" } = (await getText(`http://${member.endpoint}/metrics`)) ?? {};
   const renewed = Number(/^etcd_debugging_lease_renewed_total (\d+)/m.exec(body)?.[1]);
-  await client.ask(LeaseRevoke, etcdserverpb.LeaseRevokeRequest.create({ id }));
+  await client.request(LeaseRevoke, etcdserverpb.LeaseRevokeRequest.create({ id }));
   assert.equal(await renew(), 0n);
   return renewed;
 }

@@ -40,9 +40,9 @@ export async function startBalancer(
   await writeFile(file, around[program](configuration, own));
   const args = program === "nginx" ? ["-p", own, "-c", file, "-e", "stderr"] : ["-db", "-f", file];
   const child = spawn(programs[program], args, { stdio: ["ignore", "ignore", "pipe"] });
-  let said = "";
+  let output = "";
   child.stderr.on("data", (text) => {
-    said += text;
+    output += text;
   });
   const exited = once(child, "exit");
   t.after(async () => {
@@ -50,7 +50,7 @@ export async function startBalancer(
     await exited;
   });
   await eventually(`${program} listens`, async () => {
-    if (child.exitCode !== null) throw new Error(said);
+    if (child.exitCode !== null) throw new Error(output);
     const [host, port] = listen.split(":");
     const socket = connect(Number(port), host);
     await once(socket, "connect");

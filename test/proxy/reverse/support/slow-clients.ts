@@ -29,7 +29,7 @@ export async function readBesideSlowClients(t: TestContext): Promise<number> {
   const { proxy } = await startProxiedServer(t, "appliance");
   const value = Buffer.alloc(mib, "v");
   for (let n = 0; n < values; n++) {
-    await proxy.client.ask(Put, PutRequest.create({ key: Buffer.from(`k${n}`), value }));
+    await proxy.client.request(Put, PutRequest.create({ key: Buffer.from(`k${n}`), value }));
   }
   const all = RangeRequest.create({ key: Buffer.from("k"), rangeEnd: Buffer.from("l") });
   const before = rssOf(proxy.pid);
@@ -50,7 +50,7 @@ export async function readBesideSlowClients(t: TestContext): Promise<number> {
       return new Promise((resolve) => stream.once("response", resolve));
     }),
   );
-  const { kvs } = await proxy.client.ask(Range, all);
+  const { kvs } = await proxy.client.request(Range, all);
   assert.equal(kvs.length, values);
   return rssOf(proxy.pid) - before;
 }

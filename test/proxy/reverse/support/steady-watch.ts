@@ -73,7 +73,7 @@ export class SteadyLease {
   }
 
   static async grant(client: EtcdClient): Promise<{ lease: SteadyLease; id: bigint }> {
-    const { id } = await client.ask(LeaseGrant, LeaseGrantRequest.create({ ttl: 60n }));
+    const { id } = await client.request(LeaseGrant, LeaseGrantRequest.create({ ttl: 60n }));
     return { lease: new SteadyLease(client), id };
   }
 

@@ -46,8 +46,8 @@ export class UserClient {
   }
 
   /** @throws {Error} if the server rejects the request */
-  ask<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) {
-    return this.client.ask(method, request, this.options);
+  request<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) {
+    return this.client.request(method, request, this.options);
   }
 
   async try<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) {
@@ -68,21 +68,21 @@ export async function addUsers(admin: UserClient, users: Users): Promise<void> {
   await Promise.all(
     Object.entries(users).map(async ([name, grants]) => {
       const options = UserAddOptions.create();
-      await admin.ask(Auth.UserAdd, AuthUserAddRequest.create({ name, password: name, options }));
-      await admin.ask(Auth.RoleAdd, AuthRoleAddRequest.create({ name }));
+      await admin.request(Auth.UserAdd, AuthUserAddRequest.create({ name, password: name, options }));
+      await admin.request(Auth.RoleAdd, AuthRoleAddRequest.create({ name }));
       for (const { kind, ...span } of grants) {
         const perm = Permission.create({ permType: PermissionType[kind], ...buffers(span) });
         const request = AuthRoleGrantPermissionRequest.create({ name, perm });
-        await admin.ask(Auth.RoleGrantPermission, request);
+        await admin.request(Auth.RoleGrantPermission, request);
       }
-      await admin.ask(Auth.UserGrantRole, AuthUserGrantRoleRequest.create({ user: name, role: name }));
+      await admin.request(Auth.UserGrantRole, AuthUserGrantRoleRequest.create({ user: name, role: name }));
     }),
   );
 }
 
 export async function logIn(client: EtcdClient, name: string, password = name): Promise<UserClient> {
   const request = AuthenticateRequest.create({ name, password });
-  return new UserClient(client, (await client.ask(Auth.Authenticate, request)).token);
+  return new UserClient(client, (await client.request(Auth.Authenticate, request)).token);
 }
 
 /** Creates the users and root, enables authentication, and logs all of them in. */
@@ -90,7 +90,7 @@ export async function startUsers(endpoint: string, users: Users) {
   const client = new EtcdClient(endpoint);
   const nobody = new UserClient(client);
   await addUsers(nobody, { ...users, root: [] });
-  await nobody.ask(Auth.AuthEnable, AuthEnableRequest.create());
+  await nobody.request(Auth.AuthEnable, AuthEnableRequest.create());
   const names = ["root", ...Object.keys(users)];
   const clients = await Promise.all(names.map((name) => logIn(client, name)));
   const known = new Map(names.map((name, place) => [name, clients[place]!]));

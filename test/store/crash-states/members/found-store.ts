@@ -22,8 +22,8 @@ export async function findStoreProblems(
 
 /** All data of a member. @throws {Error} If it does not respond */
 async function foundStore(client: EtcdClient): Promise<FoundStore> {
-  const { header, kvs } = await client.ask(Range, RangeRequest.create(everything));
-  const { leases } = await client.ask(LeaseLeases, LeaseLeasesRequest.create({}));
+  const { header, kvs } = await client.request(Range, RangeRequest.create(everything));
+  const { leases } = await client.request(LeaseLeases, LeaseLeasesRequest.create({}));
   return {
     revision: Number(header!.revision),
     pairs: new Map(
@@ -39,5 +39,5 @@ async function foundStore(client: EtcdClient): Promise<FoundStore> {
 /** Returns the revision of a new write. @throws {Error} If it is rejected */
 async function writeOnce(client: EtcdClient): Promise<number> {
   const request = PutRequest.create({ key: Buffer.from("after the cut") });
-  return Number((await client.ask(Put, request)).header!.revision);
+  return Number((await client.request(Put, request)).header!.revision);
 }

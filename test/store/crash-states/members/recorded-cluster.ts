@@ -85,7 +85,7 @@ export class RecordedCluster {
   /** The index of the leader, as `by` reports it. */
   async leader(by: number): Promise<number> {
     const { Status } = services["etcdserverpb.Maintenance"];
-    const { leader } = await this.client(by).ask(Status, etcdserverpb.StatusRequest.create({}));
+    const { leader } = await this.client(by).request(Status, etcdserverpb.StatusRequest.create({}));
     return this.#members.findIndex(({ id }) => id === formatHexId(leader));
   }
 
@@ -181,7 +181,7 @@ export class RecordedCluster {
     { by, linearizable }: { readonly by: number; readonly linearizable: boolean },
   ): Promise<bigint | undefined> {
     const request = etcdserverpb.MemberListRequest.create({ linearizable });
-    const { members } = await this.client(by).ask(cluster.MemberList, request);
+    const { members } = await this.client(by).request(cluster.MemberList, request);
     return members.find(({ peerUrls }) => peerUrls.includes(url))?.id;
   }
 

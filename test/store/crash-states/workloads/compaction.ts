@@ -28,11 +28,11 @@ export const compaction: Workload = {
       await writer.write(client, writesBetween);
       const revision = BigInt(history.revisionAcknowledged(Number.POSITIVE_INFINITY) - kept);
       await Promise.all([
-        client.ask(Compact, CompactionRequest.create({ revision, physical: true })),
+        client.request(Compact, CompactionRequest.create({ revision, physical: true })),
         writer.write(client, writesBetween / 4),
       ]);
       await Promise.all([
-        client.ask(Defragment, DefragmentRequest.create({})),
+        client.request(Defragment, DefragmentRequest.create({})),
         writer.write(client, writesBetween / 4),
       ]);
     }

@@ -34,7 +34,7 @@ export const garbageCollection: Workload = {
 
     await writeUntil("000002.seg", "exists");
     const revision = BigInt(history.revisionAcknowledged(Number.POSITIVE_INFINITY));
-    await server.client.ask(Compact, etcdserverpb.CompactionRequest.create({ revision }));
+    await server.client.request(Compact, etcdserverpb.CompactionRequest.create({ revision }));
     await writeUntil("000001.seg", "is removed");
     await server.end("SIGKILL");
     server = await member.start();

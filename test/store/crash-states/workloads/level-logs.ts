@@ -21,7 +21,7 @@ export const levelLogs: Workload = {
     const writer = new Writer(history, { name: "writer", random: workbench.random, valueBytesMax: 1_000 });
     for (let round = 0; round < rounds; round++) {
       const name = `${round}`.padEnd(nameBytes, ".");
-      await server.client.ask(RoleAdd, etcdserverpb.AuthRoleAddRequest.create({ name }));
+      await server.client.request(RoleAdd, etcdserverpb.AuthRoleAddRequest.create({ name }));
       await writer.write(server.client, 1);
     }
     await server.end("SIGKILL");

@@ -6,7 +6,7 @@ import type { VirtualLoop } from "./virtual-loop.ts";
  * through here, so that it can crash at any of these points: from then on nothing arrives. A process that is held (a
  * suspended machine, a long pause of the event loop) gets everything when it is released.
  */
-export class Life {
+export class Incarnation {
   readonly #loop: VirtualLoop;
   #isOver = false;
   #heldUntilMs = 0;

@@ -78,7 +78,7 @@ export interface Death {
   readonly reason: unknown;
 }
 
-export interface Life {
+export interface Incarnation {
   readonly member: Member;
   readonly clock: ManualClock;
   /** Resolves when the member cannot continue. */
@@ -88,7 +88,10 @@ export interface Life {
 }
 
 /** Starts the member with the machine's state; dying during the start is a result, not an error. */
-export async function beginLife(machine: Machine, options: Partial<MemberOptions> = {}): Promise<Life | Death> {
+export async function startIncarnation(
+  machine: Machine,
+  options: Partial<MemberOptions> = {},
+): Promise<Incarnation | Death> {
   const clock = new ManualClock();
   let isDead = false;
   let die: (death: Death) => void = nobody;
@@ -99,7 +102,7 @@ export async function beginLife(machine: Machine, options: Partial<MemberOptions
     };
   });
   const dirs = { wal: machine.walDir, snap: "/data/member/snap", store: "/data/store" };
-  const begin = async (): Promise<Life> => {
+  const begin = async (): Promise<Incarnation> => {
     const world = {
       clock,
       random: new SeededRandom(machine.random.below(1 << 30)),
@@ -125,8 +128,8 @@ export async function beginLife(machine: Machine, options: Partial<MemberOptions
     };
   };
   try {
-    const life = await Promise.race([begin(), death]);
-    return isDead ? await death : life;
+    const incarnation = await Promise.race([begin(), death]);
+    return isDead ? await death : incarnation;
   } catch (reason) {
     return { reason };
   }

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { Life } from "./life.ts";
+import { Incarnation } from "./incarnation.ts";
 import { MachineClock } from "./machine-clock.ts";
 import { VirtualLoop } from "./virtual-loop.ts";
 
 test("nothing reaches a process after its end, or while it is paused", async () => {
   const loop = new VirtualLoop();
-  const [dead, held] = [new Life(loop), new Life(loop)];
+  const [dead, held] = [new Incarnation(loop), new Incarnation(loop)];
   const seen: string[] = [];
   dead.after(10, () => seen.push("dead"));
   dead.end();
@@ -22,7 +22,7 @@ test("a clock that runs too fast fires its timers early", async () => {
   const loop = new VirtualLoop();
   const random = new SeededRandom(1);
   const faults = { rate: 1.25, wallOffsetMs: 0, sliceGapMsMax: 0, preemptionsPerMille: 0 };
-  const clock = new MachineClock({ loop, life: new Life(loop), random }, faults);
+  const clock = new MachineClock({ loop, incarnation: new Incarnation(loop), random }, faults);
   let firedMs = 0;
   clock.after(1_000, () => {
     firedMs = loop.nowMs;
