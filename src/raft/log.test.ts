@@ -193,3 +193,22 @@ test("the log tracks its size and finds the compaction index that keeps a given 
   assert.equal(log.bytes, 0);
   assert.equal(log.indexBefore(0), 9);
 });
+
+test("entries keep their data, but not the larger buffers that it arrived in", () => {
+  const size = fc.oneof(fc.nat(300), fc.nat(70_000), fc.constantFrom(0, 8_192, 8_193, 65_536));
+  fc.assert(
+    fc.property(fc.array(size, { minLength: 40, maxLength: 80 }), (sizes) => {
+      const log = logOf([]);
+      const pushed = sizes.map((bytes, n) => ({
+        ...entry(1, n + 1),
+        data: Buffer.alloc(70_000, n).subarray(0, bytes),
+      }));
+      for (const one of pushed) log.push(one);
+      const held = log.slice(1, log.lastIndex + 1, Infinity);
+      assert.deepEqual(held, pushed);
+      const retained = [...new Set(held.map(({ data }) => data.buffer))].reduce((sum, one) => sum + one.byteLength, 0);
+      assert.ok(retained <= (8 / 7) * log.bytes + 65_536, `${log.bytes} bytes retain ${retained}`);
+    }),
+    { numRuns: 20 },
+  );
+});

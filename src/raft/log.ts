@@ -1,4 +1,5 @@
 import { assert } from "../platform/base/index.ts";
+import { EntryPacker } from "./entry-packer.ts";
 import { applyingBytesMax, committedBytesMax, entryOverheadBytes } from "./limits.ts";
 import { type Entry, EntryType, type Snapshot } from "./types.ts";
 
@@ -36,6 +37,7 @@ export function countBytes(
 export class RaftLog {
   readonly #committedBytesMax: number;
   readonly #applyingBytesMax: number;
+  readonly #packer = new EntryPacker();
   #baseIndex = 0;
   #baseTerm = 0;
   /** #entries[i].index === #baseIndex + 1 + i. */
@@ -163,7 +165,7 @@ export class RaftLog {
 
   push(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, "an entry is appended after the last one");
-    this.#entries.push(entry);
+    this.#entries.push(this.#packer.pack(entry));
     this.#bytes += entryBytes(entry);
   }
 
