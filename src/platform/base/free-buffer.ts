@@ -7,6 +7,15 @@ export function freeBuffer({ buffer, byteLength }: Buffer): void {
   if (byteLength > 0 && byteLength === buffer.byteLength) freeMemory(buffer);
 }
 
+/**
+ * A copy that lets the collector free the rest of the original's buffer. `Buffer.from` would retain Node's 64 KiB pool.
+ */
+export function copyUnpooled(bytes: Buffer): Buffer {
+  const copy = Buffer.allocUnsafeSlow(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
 /** Frees a whole ArrayBuffer immediately. None of its views may be used afterwards. */
 export function freeMemory(buffer: ArrayBufferLike): void {
   // Node.js 20 does not have this method.

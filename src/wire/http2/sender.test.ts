@@ -124,3 +124,17 @@ test("a congested connection is read again if output is written while its socket
   assert.ok(!socket.isPaused());
   await client.settled();
 });
+
+test("small messages for a stalled client do not each retain a slab of the buffer pool", async (t) => {
+  const { streams } = await open(t, { streams: 1, windowBytes: initialWindowBytes });
+  const watch = streams[0]!;
+  watch.sendPieces([Buffer.alloc(2 * initialWindowBytes)]);
+  for (let n = 0; n < 100; n++) {
+    senders["in place"](watch);
+    // Other responses use up the slab.
+    for (let part = 0; part < 4; part++) Buffer.allocUnsafe(Buffer.poolSize / 4);
+  }
+  const retained = new Set(watch.queue.map((piece) => (piece as Buffer).buffer));
+  assert.ok(watch.queue.length > 100);
+  assert.ok([...retained].reduce((sum, { byteLength }) => sum + byteLength, 0) < 10 * Buffer.poolSize);
+});

@@ -39,6 +39,10 @@ interface SenderOptions {
 
 /** While the memory budget is short, a turn's output is limited to this, and the socket's backlog to twice this. */
 const shortBacklogBytes = 64 * 1024;
+/**
+ * A piece from Node's buffer pool retains 64 KiB, however small it is. A longer queue may wait for a stalled client.
+ */
+const pooledPiecesMax = 4;
 
 /**
  * The sending half of a connection. A message is written directly to the outbox if nothing is queued before it and the
@@ -198,7 +202,7 @@ export class Sender {
       }
       return;
     }
-    const bytes = Buffer.allocUnsafe(length);
+    const bytes = stream.queue.length < pooledPiecesMax ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length);
     body.writer.write(body.value, bytes, 0, length);
     this.pieces(stream, [bytes]);
   }

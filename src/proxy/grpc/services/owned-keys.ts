@@ -4,7 +4,7 @@
 // expires.
 
 import { Namespace } from "../../../client/namespace/index.ts";
-import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
+import { type Clock, copyUnpooled, type Logger, type MonotonicMs } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import { listCredentials } from "../../core/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -187,7 +187,8 @@ export class OwnedKeys {
   ): void {
     if (this.#acquiring.get(id) === true || this.#session !== session) return;
     const isShort = (kvs[0]?.value.length ?? 0) <= proxyLimits.ownedValueBytesMax;
-    this.#keys.set(id, { revision, kvs: isShort ? kvs : undefined });
+    const copy = (kv: KeyValue): KeyValue => ({ ...kv, key: copyUnpooled(kv.key), value: copyUnpooled(kv.value) });
+    this.#keys.set(id, { revision, kvs: isShort ? kvs.map(copy) : undefined });
     if (this.#keys.size <= proxyLimits.ownedKeysMax) return;
     const [[oldest, owned] = [id, undefined]] = this.#keys;
     if (owned !== undefined) void this.#free(oldest, owned.revision);

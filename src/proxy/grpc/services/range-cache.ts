@@ -1,4 +1,4 @@
-import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
+import { type Clock, copyUnpooled, type MonotonicMs } from "../../../platform/base/index.ts";
 import { proxyLimits } from "../limits.ts";
 
 interface Entry {
@@ -65,7 +65,7 @@ export class RangeCache {
       key: key.toString("latin1"),
       end: rangeEnd.length === 0 ? undefined : rangeEnd.toString("latin1"),
       // The response is copied, because it may be a view that keeps a much larger buffer alive.
-      response: Buffer.from(response),
+      response: copyUnpooled(response),
       atMs: this.#clock.monotonicMs(),
     };
     this.#entries.set(id, entry);
