@@ -122,7 +122,10 @@ export class Machines {
 
   async ready(): Promise<void> {
     await Promise.all(this.running.map((member) => member.ready()));
-    for (const member of this.running) member.id = (await statusOf(member)).header!.memberId;
+    for (const member of this.running) {
+      // A client that tried while the member was starting fails its calls until its backoff ends.
+      member.id = (await eventually(`${member.name} responds`, () => statusOf(member))).header!.memberId;
+    }
   }
 
   get running(): readonly ClusterMember[] {
