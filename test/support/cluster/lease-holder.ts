@@ -10,7 +10,7 @@ import { loadPrefix } from "./load-client.ts";
 const { LeaseKeepAliveRequest } = etcdserverpb;
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 
-const lease = 0x1ea5en;
+export const lease = 0x1ea5en;
 /** Longer than the cluster may be without a leader, shorter than the test. */
 const ttlSeconds = 8;
 const renewEveryMs = 1_000;

@@ -8,14 +8,15 @@ import { pairOf } from "../history/messages.ts";
 import type { KeySpaceRecord, OperationRecord, RevisionRecord, WatchRecord } from "../history/records.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Targets } from "./failover-client.ts";
-import { LeaseHolder } from "./lease-holder.ts";
+import { LeaseHolder, lease } from "./lease-holder.ts";
 import { LoadClient } from "./load-client.ts";
 import { agreement } from "./observe.ts";
 import { type Stalls, stallsOf } from "./stalls.ts";
 import { everything, WatchLog } from "./watch-log.ts";
 
-const { RangeRequest } = etcdserverpb;
+const { LeaseRevokeRequest, RangeRequest } = etcdserverpb;
 const { Range } = services["etcdserverpb.KV"];
+const { LeaseRevoke } = services["etcdserverpb.Lease"];
 
 const clientsDefault = 4;
 const watchersDefault = 3;
@@ -107,6 +108,11 @@ export class Load {
     const leader = await cluster.leader();
     const request = RangeRequest.create({ key: Buffer.from(everything.key), rangeEnd: Buffer.from(everything.end) });
     const { header, kvs } = await leader.client.request(Range, request);
+    if (kvs.some((kv) => kv.lease === lease)) {
+      // The lease of an earlier load could expire before its first renewal.
+      await leader.client.call(LeaseRevoke, LeaseRevokeRequest.create({ id: lease }));
+      return Load.start(cluster, options);
+    }
     const start = { revision: header!.revision, pairs: kvs.map(pairOf) };
     return new Load(cluster, start, options);
   }
