@@ -160,8 +160,7 @@ async function joinWhenAdded(
     },
   });
   const own = members.find(({ peerUrls }) => includesUrl(peerUrls, peerUrl))!;
-  const isAbandoned = file.replacesData && own.name === "" && (await hasData(plan.dataDir, options.settingsFile));
-  const moved = isAbandoned ? await clearData(options, plan.dataDir) : "";
+  const moved = file.replacesData && own.name === "" ? await clearData(options, plan.dataDir, own.id) : "";
   const { initialCluster } = buildInitialCluster(plan, { members, peerUrl });
   const { notes, write } = await planRewrite({ ...plan, initialCluster, inherited: file.settings }, options);
   for (const note of notes) options.reporter.info(note);

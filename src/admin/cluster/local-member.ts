@@ -77,10 +77,18 @@ async function locateData(dataDir: string, settingsFile: string | undefined): Pr
 }
 
 /**
- * Stops the service, and moves its data aside.
+ * Stops the service, and moves the data of a former member aside. The new member's own data stays: it writes its WAL
+ * before the cluster lists it as started.
  * @throws {AdminError} if another process uses the data
  */
-export async function clearData({ env, now, settingsFile }: LocalOptions, dataDir: string): Promise<string> {
+export async function clearData(
+  { env, now, settingsFile }: LocalOptions,
+  dataDir: string,
+  newId: bigint | undefined,
+): Promise<string> {
+  if (!(await hasData(dataDir, settingsFile))) return "";
+  const ids = await readDataIds(dataDir, settingsFile);
+  if (ids !== undefined && ids.memberId === newId?.toString(16)) return "";
   const unit = findUnitName(settingsFile);
   if (unit !== undefined) await systemctl({ env }, "stop", unit);
   const { clearMember, DataInUseError } = await import("../../store/datadir/index.ts");

@@ -152,13 +152,15 @@ function addStep({ access, peerUrl, plan }: Context): Step {
 }
 
 function settingsStep(context: Context, { path }: Rewrite): Step {
-  const { access, options, plan } = context;
+  const { access, options, peerUrl, plan } = context;
   return {
     text: `write ${path}`,
     async run(reporter) {
       // The members may have changed since the plan.
-      const { write } = await planSettings(context, await access.members());
-      const kept = (await hasData(plan.dataDir, options.settingsFile)) ? await clearData(options, plan.dataDir) : "";
+      const members = await access.members();
+      const { write } = await planSettings(context, members);
+      const own = members.find(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
+      const kept = await clearData(options, plan.dataDir, own?.id);
       return `${await write(reporter)}${kept}`;
     },
   };

@@ -1,9 +1,10 @@
 // `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.full.test.ts
 // interrupts it.
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { Load } from "../../support/cluster/load.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
@@ -66,4 +67,39 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
   const settings = readFileSync(machines.fileOf("m3"), "utf8");
   assert.ok(settings.includes(added), settings);
   assert.doesNotMatch(settings, /^ETCD_FORCE_NEW_CLUSTER/m);
+});
+
+test("a repeated command keeps a replacement that runs but has not joined yet", async (t) => {
+  const machines = await Machines.open(t);
+  const [m1, m2, m3] = [await machines.add("m1"), await machines.add("m2"), await machines.add("m3")];
+  for (const member of machines.members) {
+    machines.writeSettings(member);
+    member.start();
+  }
+  await machines.ready();
+  await m3.stop();
+  await machines.leader();
+  const operator = new Operator(t, { ETCDCTL_ENDPOINTS: m1.endpoint });
+  const place = [...machines.placeOf(m3), "--address", machines.hosts[2]!, ...machines.ports];
+  const beginUntilStart = async () => {
+    const command = operator.begin("init", "--replace", "m3", ...place, "--yes");
+    t.after(() => command.kill("SIGKILL"));
+    await command.until(/start it: etcd --config-file/, 60_000);
+    return command;
+  };
+  const first = await beginUntilStart();
+  first.kill("SIGKILL");
+  await first.end();
+
+  // Without a quorum, the new member writes its WAL but cannot publish its name.
+  await m2.stop();
+  m3.start();
+  await eventually("m3 has a WAL", async () => globSync(join(m3.dataDir, "data/member/wal/*.wal")).length > 0);
+  m3.suspend();
+  m2.start();
+  await Promise.all([m1.ready(), m2.ready()]);
+  const second = await beginUntilStart().finally(() => m3.resume());
+  const { exit, stdout, stderr } = await second.end(60_000);
+  assert.equal(exit, 0, stderr + stdout);
+  assert.match(stdout, /m3 is a voting member\nDone\n$/);
 });
