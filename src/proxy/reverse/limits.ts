@@ -45,6 +45,11 @@ export const callLimits = {
 export const httpLimits = {
   /** Idle time before TCP keepalive probes, which find a connection that a firewall has forgotten. */
   keepAliveMs: 5_000,
+  /**
+   * A lease renewal without a result is repeated once after this time. Packet loss can stall its own TCP connection for
+   * longer than a TTL, while the member responds on all others.
+   */
+  renewalRetryMs: 3_000,
   /** Request bodies up to this size are kept, so that reads can be retried. */
   keptBytesMax: 64 * kib,
   /** The memory overhead of a request, excluding its body: its state and a connection to a member. */

@@ -6,13 +6,16 @@ import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { Turns } from "../../../platform/base/index.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { RealClock } from "../../../platform/host/index.ts";
 import type { MemberPool } from "../../core/index.ts";
 import { HeaderForwarder } from "../calls/headers.ts";
+import { httpLimits } from "../limits.ts";
 import { HttpForwarder } from "./http-forwarder.ts";
 import { Http1Proxy } from "./http1-proxy.ts";
 import { PlainProxy } from "./plain-proxy.ts";
 
+const clock = new ManualClock();
 const agent = new Agent({ keepAlive: true });
 
 async function listen(t: TestContext, server: ReturnType<typeof createServer>): Promise<number> {
@@ -38,6 +41,7 @@ async function serve(t: TestContext, ...members: (RequestListener | "closed")[])
   let turn = 0;
   const pool = {
     acquire: (_: unknown, onLink: (link: unknown) => void) => onLink(links[turn++ % links.length]),
+    clock,
     leave: () => true,
   } as unknown as MemberPool;
   t.after(() => agent.destroy());
@@ -134,5 +138,31 @@ for (const code of ["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH"]) {
 
 test("a write that got no connection goes to another member", async (t) => {
   const port = await serve(t, "closed", (_, outgoing) => void outgoing.end("written"));
+  assert.match(await exchange(port, put), /^HTTP\/1.1 200.*written/s);
+});
+
+for (const stall of ["before", "after"]) {
+  test(`a renewal that stalls ${stall} the headers is repeated once, and a slow member can then respond`, async (t) => {
+    let renewals = 0;
+    const port = await serve(t, async (_, outgoing) => {
+      const attempt = ++renewals;
+      if (stall === "after") {
+        const arrived = once(Object.values(agent.sockets).flat().at(-1)!, "data");
+        outgoing.flushHeaders();
+        await arrived;
+      }
+      clock.advance(httpLimits.renewalRetryMs);
+      if (attempt > 1) outgoing.end("renewed");
+    });
+    assert.match(await exchange(port, put.replace("kv/put", "lease/keepalive")), /^HTTP\/1.1 200.*renewed/s);
+    assert.equal(renewals, 2);
+  });
+}
+
+test("a slow write is not repeated", async (t) => {
+  const port = await serve(t, (_, outgoing) => {
+    clock.advance(httpLimits.renewalRetryMs);
+    outgoing.end("written");
+  });
   assert.match(await exchange(port, put), /^HTTP\/1.1 200.*written/s);
 });

@@ -125,6 +125,10 @@ export class HttpForwarder {
       if (link === undefined || progress.isClientGone) throw new NoMemberError("no member can be reached");
       const mayRepeat = (): boolean =>
         kept !== undefined && (isRepeatable || !progress.isSent) && attempt < upstreamLimits.attemptsMax;
+      const isTimed = request.kind.kind === "renewals" && kept !== undefined && kept.length > 0 && attempt === 1;
+      const timer = isTimed
+        ? pool.clock.after(httpLimits.renewalRetryMs, () => progress.abort("no response"))
+        : undefined;
       try {
         const result = await this.#exchange(link, request, { kept, progress });
         const isUnavailable = result.response.statusCode === 503 && request.target.startsWith("/v3");
@@ -134,6 +138,8 @@ export class HttpForwarder {
         if (progress.isClientGone) throw error;
         if (!progress.isSent) pool.leave(session, link.upstream);
         if (!mayRepeat()) throw error;
+      } finally {
+        timer?.cancel();
       }
     }
   }
