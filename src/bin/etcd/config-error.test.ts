@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { ConfigError } from "../../platform/config/index.ts";
 import { formatConfigError } from "./config-error.ts";
 
-const mistake = new ConfigError({
+const failure = new ConfigError({
   setting: "election-timeout",
   given: "abc",
   source: { kind: "environment", variable: "ETCD_ELECTION_TIMEOUT" },
@@ -19,7 +19,7 @@ const texts: Readonly<Record<string, string>> = {
 };
 
 function errorFor(env: Record<string, string>): Promise<string> {
-  return formatConfigError(mistake, {
+  return formatConfigError(failure, {
     env,
     readFile: async (path) => {
       const text = texts[path];
@@ -40,7 +40,7 @@ test("an error in a file of the unit is reported with file and line", async () =
 
 test("elsewhere it is reported with the variable", async () => {
   for (const env of [{}, { SETTINGS_FILES: "/etc/etcd/other.conf" }]) {
-    assert.equal(await errorFor(env), `${mistake.message}\nRun etcd --help for all settings.\n`);
+    assert.equal(await errorFor(env), `${failure.message}\nRun etcd --help for all settings.\n`);
   }
 });
 
