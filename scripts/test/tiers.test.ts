@@ -67,6 +67,7 @@ test("a file that reaches a launcher of clusters gets a core, and a timing test 
     "test/b.test.ts": "",
     "test/c.full.test.ts": 'import {\n  start,\n} from "./support/cluster.ts";',
     "test/d.timing.test.ts": 'import "./support/cluster.ts";',
+    "test/e.test.ts": '// @weight machine\nimport "./support/cluster.ts";',
   };
   writeFiles(root, {
     ...tests,
@@ -78,7 +79,7 @@ test("a file that reaches a launcher of clusters gets a core, and a timing test 
     [
       [4, ["test/b.test.ts", "src/unit.test.ts"]],
       [2, ["test/c.full.test.ts", "test/a.test.ts"]],
-      [1, ["test/d.timing.test.ts"]],
+      [1, ["test/e.test.ts", "test/d.timing.test.ts"]],
     ],
   );
 });

@@ -1,12 +1,10 @@
 // Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a
 // cluster gets a core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every
-// test that imports it, directly or not.
+// test that imports it, directly or not. A test with several clusters at once has `// @weight machine`, and runs alone.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findRelativeImports } from "../lint/imports.ts";
 import { tierOf } from "./tiers.ts";
-
-const tag = /^\/\/ @weight core$/m;
 
 export interface Batch {
   readonly name: string;
@@ -32,6 +30,11 @@ function reaches(root: string, { testFile, pattern }: { testFile: string; patter
   return false;
 }
 
+function findWeight(root: string, testFile: string): "machine" | "core" | "light" {
+  if (/^\/\/ @weight machine$/m.test(readFileSync(join(root, testFile), "utf8"))) return "machine";
+  return reaches(root, { testFile, pattern: /^\/\/ @weight core$/m }) ? "core" : "light";
+}
+
 /** Whether one of the tests may start a built program. */
 export function needsBuild(root: string, files: readonly string[]): boolean {
   return files.some((testFile) => reaches(root, { testFile, pattern: /\benv\.APPLIANCE_TEST_BUILD\b/ }));
@@ -45,13 +48,12 @@ export function schedule(root: string, files: readonly string[], cores: number):
   const { timing = [], full = [] } = Object.groupBy(files, tierOf);
   const rest = files.filter((path) => !timing.includes(path) && !full.includes(path));
   const inOrder = [...full, ...rest.sort((a, b) => isUnitTest(a) - isUnitTest(b))];
-  const heavy = inOrder.filter((testFile) => reaches(root, { testFile, pattern: tag }));
-  const light = inOrder.filter((path) => !heavy.includes(path));
+  const { light = [], core = [], machine = [] } = Object.groupBy(inOrder, (testFile) => findWeight(root, testFile));
   return [
     // Most of them wait for other programs much of the time.
     { name: "two files per core", files: light, concurrency: 2 * cores },
-    { name: "one file per core", files: heavy, concurrency: cores },
-    { name: "one file at a time", files: timing, concurrency: 1 },
+    { name: "one file per core", files: core, concurrency: cores },
+    { name: "one file at a time", files: [...machine, ...timing], concurrency: 1 },
   ].filter((batch) => batch.files.length > 0);
 }
 

@@ -1,5 +1,6 @@
 // Random sequences of operations on a cluster with TLS, users, a proxy, continuous backups and a writer. The model is
 // the list of acknowledged writes and of the machines. LIFECYCLE_SEQUENCES sets the number of sequences.
+// @weight machine
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
@@ -71,7 +72,7 @@ async function runSequence(t: TestContext, seed: number): Promise<void> {
   t.diagnostic(`${done.join("; ")}: ${writer.acknowledged.length} writes`);
 }
 
-// A sequence mostly waits for timeouts of the members.
+// Three sequences keep two cores busy.
 describe("after each operation, everything still works", { concurrency: 3 }, () => {
   for (const seed of testSeeds(sequences)) test(`seed ${seed}`, (t) => runSequence(t, seed));
 });
