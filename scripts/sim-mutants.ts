@@ -20,9 +20,10 @@ interface Verdict {
 
 async function search(mutant: Mutant): Promise<Verdict> {
   const startMs = Date.now();
+  // Only seeds and simulated time limit a search, so its result is the same on a busy machine.
   const simulation =
     mutant.simulation === "replicas"
-      ? ["test/sim/replicas/run.ts", "--minutes", "1"]
+      ? ["test/sim/replicas/run.ts", "--minutes", "Infinity"]
       : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
   const seeds = ["--seed", `${firstSeed}`, "--runs", `${mutant.seeds}`];
   const run = ["--import", "./test/sim/mutants/load-mutant.ts", ...simulation, ...seeds];
