@@ -120,6 +120,15 @@ export class Machines {
     writeFileSync(file, `${lines.join("\n")}\n`);
   }
 
+  /** Starts a new cluster of all machines. */
+  async startCluster(): Promise<void> {
+    for (const member of this.members) {
+      this.writeSettings(member);
+      member.start();
+    }
+    await this.ready();
+  }
+
   async ready(): Promise<void> {
     await Promise.all(this.running.map((member) => member.ready()));
     for (const member of this.running) {

@@ -24,11 +24,7 @@ test("the most up-to-date survivor continues with all data, and the other one re
     await machines.add("m3"),
     await machines.add("m4"),
   ] as [ClusterMember, ClusterMember, ClusterMember, ClusterMember];
-  for (const member of machines.members) {
-    machines.writeSettings(member);
-    member.start();
-  }
-  await machines.ready();
+  await machines.startCluster();
   const load = await Load.start(machines);
   await load.goesOn();
   await load.finish();
@@ -105,11 +101,7 @@ test("the most up-to-date survivor continues with all data, and the other one re
 test("a run continues if the restart that an interrupted run requested takes effect after its plan", async (t) => {
   const machines = await Machines.open(t);
   const [m1, m2] = [await machines.add("m1"), await machines.add("m2")];
-  for (const member of machines.members) {
-    machines.writeSettings(member);
-    member.start();
-  }
-  await machines.ready();
+  await machines.startCluster();
   await m2.kill();
   const env = { ETCDCTL_ENDPOINTS: m1.endpoint };
   const recover = ["cluster", "recover", "--yes", "--file", machines.fileOf("m1"), "--out", machines.directory];
@@ -133,11 +125,7 @@ test("a run continues if the restart that an interrupted run requested takes eff
 test("the recovery that a waiting member names works, although a lost member has left an alarm", async (t) => {
   const machines = await Machines.open(t);
   const [m1, m2, m3] = [await machines.add("m1"), await machines.add("m2"), await machines.add("m3")];
-  for (const member of machines.members) {
-    machines.writeSettings(member);
-    member.start();
-  }
-  await machines.ready();
+  await machines.startCluster();
   await put(m1, ["key", "kept"]);
   await m2.stop();
   const { Alarm } = services["etcdserverpb.Maintenance"];

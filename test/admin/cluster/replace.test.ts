@@ -72,11 +72,7 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
 test("a repeated command keeps a replacement that runs but has not joined yet", async (t) => {
   const machines = await Machines.open(t);
   const [m1, m2, m3] = [await machines.add("m1"), await machines.add("m2"), await machines.add("m3")];
-  for (const member of machines.members) {
-    machines.writeSettings(member);
-    member.start();
-  }
-  await machines.ready();
+  await machines.startCluster();
   await m3.stop();
   await machines.leader();
   const operator = new Operator(t, { ETCDCTL_ENDPOINTS: m1.endpoint });
