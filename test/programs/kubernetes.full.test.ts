@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "../support/cluster/eventually.ts";
+import type { ClusterMember } from "../support/cluster/member.ts";
 import { agreement } from "../support/cluster/observe.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -56,6 +57,11 @@ async function watching(api: ApiClient, workload: Workload, work: () => Promise<
   }
 }
 
+async function countWatchers(member: ClusterMember): Promise<number> {
+  const metrics = await member.get("/metrics");
+  return Number(/^etcd_debugging_mvcc_watcher_total (\d+)$/m.exec(metrics!.body)![1]);
+}
+
 async function killLeaderUnderWrites({ etcd }: ControlPlane, workload: Workload): Promise<void> {
   const moreWrites = async (): Promise<void> => {
     const target = workload.changes.configmaps.length + 100;
@@ -64,9 +70,15 @@ async function killLeaderUnderWrites({ etcd }: ControlPlane, workload: Workload)
   let isOver = false;
   const crash = async (): Promise<void> => {
     await moreWrites();
-    const metrics = await (await etcd.cluster.leader()).get("/metrics");
-    const watchers = Number(/^etcd_debugging_mvcc_watcher_total (\d+)$/m.exec(metrics?.body ?? "")?.[1]);
-    assert.ok(watchers > 0, "the leader has no watch that its death could disturb");
+    // A proxy sends its clients to one member, which need not be the leader.
+    const { cluster } = etcd;
+    const watchers = await Promise.all(cluster.members.map(countWatchers));
+    await cluster.moveLeader(cluster.members[watchers.indexOf(Math.max(...watchers))]!);
+    await moreWrites();
+    assert.ok(
+      (await countWatchers(await cluster.leader())) > 0,
+      "the leader has no watch that its death could disturb",
+    );
     await etcd.withoutLeader(moreWrites);
     await moreWrites();
   };
