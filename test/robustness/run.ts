@@ -23,13 +23,13 @@ const chosen = scenarios.filter((name) => name.includes(values.only));
 if (chosen.length === 0)
   throw new Error(`Cannot use --only ${values.only}; expected part of ${[...new Set(scenarios)]}`);
 
-const counts = { passed: 0, failed: 0, "too slow": 0, skipped: 0 };
+const counts = { passed: 0, failed: 0, "too slow": 0, unchecked: 0, skipped: 0 };
 for (let attempt = 0; counts.passed + counts.failed < runs && attempt < 2 * runs + 2; attempt++) {
   const scenario = chosen[attempt % chosen.length]!;
   const { verdict, fault, isMixed, rate, errors, directory } = await runScenario(scenario, values.mutant);
   counts[verdict]++;
-  console.log(`${verdict.padEnd(8)}  ${scenario}${isMixed ? " with upstream" : ""}, ${fault}, ${rate} requests/s`);
-  if (verdict === "failed") for (const line of [...errors, `see ${directory}`]) console.log(`          ${line}`);
+  console.log(`${verdict.padEnd(9)}  ${scenario}${isMixed ? " with upstream" : ""}, ${fault}, ${rate} requests/s`);
+  if (verdict === "failed") for (const line of [...errors, `see ${directory}`]) console.log(`           ${line}`);
 }
 console.log(
   Object.entries(counts)
