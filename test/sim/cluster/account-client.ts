@@ -49,6 +49,9 @@ export class AccountClient {
   async check(): Promise<void> {
     for (const user of this.#users) await this.#verifyUser(user);
     for (const role of this.#roles) await this.#verifyRole(role);
+    // Random changes seldom delete a role that a user has.
+    for (const role of [...this.#roles]) await this.#change({ kind: "delete role", role });
+    for (const user of this.#users) await this.#verifyUser(user);
   }
 
   #draw(): AccountChange {
