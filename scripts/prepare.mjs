@@ -1,9 +1,10 @@
 // Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no
 // TypeScript from an installed package. npm runs this after every installation here and before packing (script
 // `prepare`), on any Node >= 20.
-import { chmod, copyFile, mkdir, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { insertNodeFlags } from "../src/platform/base/node-flags.mjs";
 import { findBundledPackages, writeLicenses } from "./build/bundled-packages.mjs";
 import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
 import { threadCodeFiles, threadSources } from "./build/threads.mjs";
@@ -60,8 +61,9 @@ await writeLicenses(join(target, "lib"), bundled);
 // Not packed: `npm run release` reads it for the SBOM.
 await writeFile(join(target, "bundled-packages.json"), JSON.stringify(bundled));
 await mkdir(join(target, "bin"));
+const script = insertNodeFlags(await readFile(join(root, "packaging", "npm", "launcher"), "utf8"));
 for (const name of programs) {
   const launcher = join(target, "bin", name);
-  await copyFile(join(root, "packaging", "npm", "launcher"), launcher);
+  await writeFile(launcher, script);
   await chmod(launcher, 0o755);
 }

@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { nodeFlags } from "../src/platform/base/node-flags.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const shippedNode = join(root, "node_modules", `node-linux-${process.arch}`);
@@ -63,6 +64,8 @@ function step(command, args) {
 function foreground(command, args) {
   const child = spawn(command, args, { cwd: process.env.INIT_CWD ?? root, stdio: "inherit" });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
+  // Without a listener, this Node would open its debugger.
+  process.on("SIGUSR1", () => {});
   child.on("exit", (code, signal) => process.exit(code ?? (signal === "SIGINT" ? 130 : 143)));
 }
 
@@ -82,7 +85,7 @@ install();
 const node = nodeBinary();
 switch (task) {
   case "start":
-    foreground(node, [join(root, "src/bin/etcd.ts"), ...args]);
+    foreground(node, [...nodeFlags, "--", join(root, "src/bin/etcd.ts"), ...args]);
     break;
   case "test":
     step(node, ["scripts/test/run.ts", args.length === 0 ? "quick" : "files", ...args]);

@@ -1,11 +1,5 @@
 // The shell script that starts a program of a build or of a package. It costs 1 ms.
-import { nodeVariables, savedVariablePrefix } from "../../src/platform/base/index.ts";
-
-/**
- * A young generation that fits the CPU cache, together with two malloc arenas instead of one per thread, saves 60 to
- * 80 MB of resident memory after a million puts, without costing CPU time.
- */
-export const nodeFlags: readonly string[] = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=8"];
+import { nodeFlags, nodeVariables, savedVariablePrefix } from "../../src/platform/base/index.ts";
 
 /**
  * The launcher looks for lib/etcd beside its own directory, and a copy of it falls back to `home`. Only a link or a

@@ -1,6 +1,7 @@
 // The OCI image of one architecture, for `npm run image` and `npm run release`.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { insertNodeFlags } from "../../src/platform/base/index.ts";
 import { bundleFiles } from "../build/bundle-programs.ts";
 import { packageContents } from "../package/contents.ts";
 import type { Entry } from "../package/entries.ts";
@@ -29,6 +30,8 @@ const links = {
   "opt/bitnami/scripts/etcd/run.sh": "/usr/local/bin/etcd",
 } as const;
 
+const entryScript = join(root, "packaging/container/etcd");
+
 interface BuildOptions {
   readonly machine: Architecture;
   /** The output of `npm run build`. */
@@ -49,9 +52,10 @@ async function programFiles({ machine, dist, parts, work, epoch }: BuildOptions)
   });
   const own = { "enter-container": join(root, "src/bin/enter-container.ts") };
   await bundleFiles({ root, entryPoints: own, outDir: work, plugins: [] });
+  await writeFile(join(work, "enter-container.sh"), insertNodeFlags(await readFile(entryScript, "utf8")));
   const added = [
     ["usr/lib/etcd/enter-container.cjs", join(work, "enter-container.cjs"), 0o644],
-    ["usr/local/bin/etcd", join(root, "packaging/container/etcd"), 0o755],
+    ["usr/local/bin/etcd", join(work, "enter-container.sh"), 0o755],
     ["opt/bitnami/scripts/etcd/healthcheck.sh", join(root, "packaging/container/healthcheck.sh"), 0o755],
     [`usr/share/doc/${repository}/copyright`, join(root, "LICENSE"), 0o644],
   ] as const;

@@ -1,8 +1,8 @@
 // The single executable: Node with the files of a build's lib/etcd inside. Its main file is src/bin/executable.ts.
 import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
+import { nodeFlags } from "../../src/platform/base/index.ts";
 import { bundleFiles } from "../build/bundle-programs.ts";
-import { nodeFlags } from "../build/launcher.ts";
 import { bytecodeSaver, warmUp, warmUpMember } from "../build/warm-up.ts";
 import { type Architecture, root } from "./identity.ts";
 import { checkPageAlignment, extendLastSegment } from "./page-alignment.ts";
@@ -39,9 +39,8 @@ export async function buildExecutable(options: ExecutableOptions): Promise<strin
     executable: hasLargePages ? await padRuntime(options) : parts.node,
     output: "etcd",
     disableExperimentalSEAWarning: true,
-    // Node would open its debugger on SIGUSR1, which upstream ignores. Without "--" it would read --env-file from the
-    // program's arguments.
-    execArgv: [...nodeFlags, "--disable-sigusr1", "--"],
+    // Without "--", Node would read --env-file from the program's arguments.
+    execArgv: [...nodeFlags, "--"],
     execArgvExtension: "none",
     assets: Object.fromEntries(paths.sort().map((path) => [relative(files, path), path])),
   };

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Finding } from "../platform/base/index.ts";
+import { type Finding, nodeFlags } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
 import type { Environment } from "./run-child.ts";
 import { listInstanceVariables } from "./service.ts";
@@ -68,5 +68,5 @@ function etcdProgram(): [string, ...string[]] {
   if (process.getBuiltinModule("node:sea").isSea()) return [process.execPath];
   const directory = dirname(process.argv[1] ?? "");
   const file = ["etcd.js", "etcd.ts"].map((name) => join(directory, name)).find(existsSync);
-  return file === undefined ? ["etcd"] : [process.execPath, file];
+  return file === undefined ? ["etcd"] : [process.execPath, ...nodeFlags, "--", file];
 }

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { nodeFlags } from "../../platform/base/node-flags.mjs";
 
 /** The command that runs a member. */
 interface Program {
@@ -20,7 +21,7 @@ export function memberProgram(isUsual: boolean): Program {
   const main = files.at(-1)!;
   return {
     node,
-    args: ["--disable-warning=ExperimentalWarning", ...files],
+    args: [...nodeFlags, ...files],
     // The same environment as packaging/npm/launcher sets. Nothing is inherited from the test's process.
     env: {
       UV_THREADPOOL_SIZE: "8",

@@ -1,0 +1,2 @@
+export const nodeFlags: readonly string[];
+export function insertNodeFlags(script: string): string;

@@ -1,0 +1,15 @@
+// Node's flags for every form of every program: packages, tarball, image, npm package and `npm start`. This file is
+// JavaScript because the scripts that npm runs import it on any Node >= 20.
+export const nodeFlags = [
+  "--disable-warning=ExperimentalWarning",
+  // Upstream ignores SIGUSR1. Node would open its debugger, in which any local account can run code.
+  "--disable-sigusr1",
+  // A young generation that fits the CPU cache, together with two malloc arenas instead of one per thread, saves 60 to
+  // 80 MB of resident memory after a million puts, without costing CPU time.
+  "--max-semi-space-size=8",
+];
+
+/** Completes a shell script of `packaging` that starts Node. */
+export function insertNodeFlags(script) {
+  return script.replaceAll("@NODE_FLAGS@", nodeFlags.join(" "));
+}
