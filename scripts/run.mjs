@@ -94,7 +94,10 @@ switch (task) {
     step(node, ["scripts/test/run.ts", "gate", ...args]);
     break;
   case "test:all":
-    step(node, ["scripts/test/run.ts", "full", ...args]);
+    step(node, ["scripts/test-all.ts", ...args]);
+    break;
+  case "test:explore":
+    step(node, ["scripts/test-explore.ts", ...args]);
     break;
   case "lint":
     lint(node);
@@ -157,6 +160,6 @@ switch (task) {
     break;
   default:
     fail(
-      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, map-stack, bench, fuzz, overload, robustness, soak, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
+      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, test:explore, lint, format, build, package, image, release, map-stack, bench, fuzz, overload, robustness, soak, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
     );
 }

@@ -15,24 +15,87 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     # The tests compare with Debian's etcd 3.4.23, and boot containers of their own.
-    container:
+    container: &debian
       image: node:22-bookworm
       options: --privileged --init
-    timeout-minutes: 150
-    env:
-      FULL_TIER: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+    timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - &checkout
+        uses: actions/checkout@v4
         with:
           # The gate compares with the base commit, and the full tier builds earlier releases.
           fetch-depth: 0
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v5
+      - &trust
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - &go
+        uses: actions/setup-go@v5
         with:
           go-version: stable
           cache: false
       - run: bash .ci/run
-      - if: env.FULL_TIER == 'true'
-        uses: mamba-org/setup-micromamba@v2
-      - if: env.FULL_TIER == 'true'
-        run: npm run test:all
+
+  list-steps:
+    if: &nightly github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      # The first command installs the dependencies, whose messages must not get into the list.
+      - run: npm run test:all -- --list
+      - id: list
+        run: echo "names=$(npm run -s test:all -- --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  full-step:
+    needs: list-steps
+    strategy:
+      fail-fast: false
+      matrix:
+        step: ${{ fromJSON(needs.list-steps.outputs.names) }}
+    runs-on: ubuntu-24.04
+    container: *debian
+    timeout-minutes: 75
+    steps:
+      - *checkout
+      - *trust
+      - *go
+      - uses: mamba-org/setup-micromamba@v2
+      - run: bash .ci/run --prepare
+      - run: npm run test:all -- ${{ matrix.step }}
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: checks-${{ matrix.step }}
+          path: dist/checks
+
+  # Only the records of all steps together show whether a test was skipped in every one.
+  full-report:
+    needs: full-step
+    if: ${{ !cancelled() && needs.full-step.result != 'skipped' }}
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: checks-*
+          merge-multiple: true
+          path: dist/checks
+      - run: npm run test:all -- --report
+
+  explore:
+    if: *nightly
+    runs-on: ubuntu-24.04
+    container: *debian
+    timeout-minutes: 300
+    steps:
+      - *checkout
+      - *trust
+      - *go
+      - uses: mamba-org/setup-micromamba@v2
+      - run: bash .ci/run --prepare
+      - uses: actions/cache@v4
+        with:
+          path: dist/checks/mutant-seeds.json
+          key: mutant-seeds-${{ github.run_id }}
+          restore-keys: mutant-seeds-
+      - run: npm run test:explore -- --minutes 240

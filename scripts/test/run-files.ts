@@ -2,10 +2,11 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempDisposableSync, readFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { run } from "node:test";
+import { run, type TestsStream } from "node:test";
 import { spec } from "node:test/reporters";
+import type { TestNames } from "./step-records.ts";
 import { buildForTests } from "./test-build.ts";
 import { type Batch, needsBuild, schedule } from "./weight.ts";
 
@@ -38,6 +39,8 @@ interface RunOptions {
   readonly flags?: readonly string[];
   /** Patterns of the sources whose coverage is printed. @default none */
   readonly covered?: readonly string[];
+  /** Receives the names of the tests. */
+  readonly tests?: TestNames;
 }
 
 function printCosts(costsFile: string): void {
@@ -50,6 +53,18 @@ function printCosts(costsFile: string): void {
     console.log(`${seconds(ms)}${seconds(cpuMs)}  ${file}`);
   }
   console.log(`        ${seconds(costs.reduce((sum, { cpuMs }) => sum + cpuMs, 0))}  all`);
+}
+
+/** A name is `file: test > subtest`. Node reports tests in the order of their definition, also if they overlap. */
+export function collectTestNames(events: TestsStream, tests: TestNames): void {
+  const path: string[] = [];
+  const formatName = (nesting: number): string => path.slice(0, nesting + 1).join(" > ");
+  events
+    .on("test:start", ({ name, nesting, file = root }) => {
+      path[nesting] = nesting === 0 ? `${relative(root, file)}: ${name}` : name;
+    })
+    .on("test:pass", ({ nesting, skip }) => (skip ? tests.skipped : tests.ran).push(formatName(nesting)))
+    .on("test:fail", ({ nesting }) => tests.ran.push(formatName(nesting)));
 }
 
 async function runBatch({ files, concurrency }: Batch, options: Required<RunOptions>) {
@@ -73,13 +88,14 @@ async function runBatch({ files, concurrency }: Batch, options: Required<RunOpti
     .on("test:summary", ({ success }) => {
       isPassed &&= success;
     });
+  collectTestNames(events, options.tests);
   await pipeline(events.compose(spec), process.stdout, { end: false });
   return isPassed;
 }
 
 /** Runs all batches, also after a failure. @returns whether every test passed */
 export async function runFiles(files: readonly string[], options: RunOptions = {}): Promise<boolean> {
-  const { env = {}, flags = [], covered = [] } = options;
+  const { env = {}, flags = [], covered = [], tests = { ran: [], skipped: [] } } = options;
   const hasCoverage = covered.length > 0;
   using scratch = mkdtempDisposableSync(join(tmpdir(), "etcd-tests-"));
   const costs = join(scratch.path, "costs");
@@ -104,7 +120,7 @@ export async function runFiles(files: readonly string[], options: RunOptions = {
   let isPassed = true;
   for (const batch of batches) {
     console.log(`\n-- ${batch.files.length} test files, ${batch.name} --`);
-    if (!(await runBatch(batch, { env: testEnv, flags, covered }))) isPassed = false;
+    if (!(await runBatch(batch, { env: testEnv, flags, covered, tests }))) isPassed = false;
   }
   printCosts(costs);
   return isPassed;

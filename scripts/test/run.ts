@@ -1,12 +1,12 @@
-// `run.ts quick|gate|full` runs a tier, and `run.ts files [--watch] [--coverage[=pattern]] [flag of Node] <pattern>...`
+// `run.ts quick|gate` runs a tier, and `run.ts files [--watch] [--coverage[=pattern]] [flag of Node] <pattern>...`
 // some test files. See CONTRIBUTING.md.
-import { randomInt } from "node:crypto";
 import { globSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { baseCommit, suitesWithChangedInputs } from "./changed-inputs.ts";
+import { preparePackages } from "./packages.ts";
 import { runFiles } from "./run-files.ts";
-import { Steps, startInBackground, succeeds } from "./steps.ts";
+import { lint, Steps } from "./steps.ts";
 import { findTestFiles, type Tier, tierOf } from "./tiers.ts";
 import { runOnChanges } from "./watch.ts";
 
@@ -14,23 +14,6 @@ const root = join(import.meta.dirname, "../..");
 const packageSuite = "test/appliance";
 
 const filesOf = (...tiers: Tier[]): string[] => findTestFiles(root).filter((path) => tiers.includes(tierOf(path)));
-
-const lint = (): Promise<boolean> => succeeds(process.execPath, ["scripts/run.mjs", "lint"]);
-
-/** Builds the packages and a Debian root in the background. @returns the step that tests them under systemd */
-function preparePackages(cache: string, scope: "smoke" | "all" | "ansible" | "extended"): () => Promise<boolean> {
-  const script = join(root, "scripts/test-appliance");
-  const flags = ["--cache", cache, ...(scope === "all" ? [] : [`--${scope}`])];
-  const prepared = startInBackground(script, [...flags, "--prepare"]);
-  return async () => {
-    if (!(await prepared())) return false;
-    if (scope === "smoke") return succeeds(script, flags);
-    // Sections wait most of the time, so two containers fit on two cores.
-    const second = startInBackground(script, [...flags, "--part", "2/2"], { niceness: 0 });
-    const first = await succeeds(script, [...flags, "--part", "1/2"]);
-    return (await second()) && first;
-  };
-}
 
 async function quick(steps: Steps): Promise<void> {
   await steps.run("lint and types", lint);
@@ -48,25 +31,6 @@ async function gate(steps: Steps): Promise<void> {
   const testPackages = preparePackages(cache.path, scope);
   await steps.run("integration tests", () => runFiles([...filesOf("gate"), ...joined]));
   await steps.run(`packages under systemd (${scope})`, testPackages);
-}
-
-async function full(steps: Steps): Promise<void> {
-  process.env.TEST_TIER = "full";
-  process.env.TEST_SEED ??= `${randomInt(2 ** 31)}`;
-  const seed = `TEST_SEED=${process.env.TEST_SEED}`;
-  console.log(seed);
-  await steps.run("lint and types", lint);
-  using cache = mkdtempDisposableSync(join(tmpdir(), "etcd-packages-"));
-  const testPackages = preparePackages(cache.path, "all");
-  const mutants = startInBackground(process.execPath, ["scripts/sim-mutants.ts"]);
-  await steps.run(`tests with ${seed}`, () => runFiles(filesOf("quick", "gate", "full")));
-  await steps.run("mixed versions", () => succeeds(process.execPath, ["scripts/mixed-versions.ts"]));
-  await steps.run("packages under systemd (all)", testPackages);
-  await steps.run("other layouts, and the guides", () => preparePackages(cache.path, "extended")());
-  await steps.run("Ansible role", () => preparePackages(cache.path, "ansible")());
-  await steps.run("mutants in the simulator", mutants);
-  await steps.run("README on a new machine", () => succeeds(join(root, "scripts/test-new-machine"), []));
-  await steps.run("timing tests", () => runFiles(filesOf("timing")));
 }
 
 /** Without a pattern, a unit test covers its directory, and any other test all sources. */
@@ -97,9 +61,9 @@ async function runSome(args: readonly string[]): Promise<boolean> {
 
 async function main([mode, ...args]: readonly string[]): Promise<boolean> {
   if (mode === "files") return runSome(args);
-  const tier = new Map(Object.entries({ quick, gate, full })).get(mode ?? "");
+  const tier = new Map(Object.entries({ quick, gate })).get(mode ?? "");
   if (tier === undefined || args.length > 0) {
-    console.error(`Cannot run ${[mode, ...args].join(" ")}: expected quick, gate or full, without other arguments`);
+    console.error(`Cannot run ${[mode, ...args].join(" ")}: expected quick or gate, without other arguments`);
     return false;
   }
   const steps = new Steps();

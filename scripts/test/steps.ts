@@ -35,21 +35,46 @@ export function startInBackground(
   };
 }
 
+export const lint = (): Promise<boolean> => succeeds(process.execPath, ["scripts/run.mjs", "lint"]);
+
+/** @throws {Error} If a selected name is unknown. */
+export function checkStepNames(selected: readonly string[], known: readonly string[]): void {
+  const unknown = selected.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new Error(`Cannot run the step ${unknown}; expected one of ${known.join(", ")}`);
+}
+
+interface StepResult {
+  readonly isPassed: boolean;
+  readonly seconds: number;
+}
+
+/** A step that throws has failed. */
+export async function timeStep(name: string, step: () => Promise<boolean>): Promise<StepResult> {
+  console.log(`\n== ${name} ==`);
+  const startMs = performance.now();
+  const isPassed = await Promise.try(step).catch((error: unknown) => {
+    console.error(error);
+    return false;
+  });
+  return { isPassed, seconds: (performance.now() - startMs) / 1_000 };
+}
+
+export function formatResult({ name, verdict, seconds }: { name: string; verdict: string; seconds: number }): string {
+  return `${verdict.padEnd(7)} ${seconds.toFixed(0).padStart(5)} s  ${name}`;
+}
+
 export class Steps {
-  readonly #results: { name: string; isPassed: boolean; seconds: number }[] = [];
+  readonly #results: (StepResult & { name: string })[] = [];
 
   async run(name: string, step: () => Promise<boolean>): Promise<void> {
-    console.log(`\n== ${name} ==`);
-    const startMs = performance.now();
-    const isPassed = await step();
-    this.#results.push({ name, isPassed, seconds: (performance.now() - startMs) / 1_000 });
+    this.#results.push({ name, ...(await timeStep(name, step)) });
   }
 
   /** Prints one line per step. @returns whether all passed */
   report(): boolean {
     console.log();
     for (const { name, isPassed, seconds } of this.#results) {
-      console.log(`${isPassed ? "passed" : "FAILED"} ${seconds.toFixed(0).padStart(5)} s  ${name}`);
+      console.log(formatResult({ name, verdict: isPassed ? "passed" : "FAILED", seconds }));
     }
     return this.#results.every(({ isPassed }) => isPassed);
   }

@@ -6,7 +6,8 @@ import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { baseCommit, readPathspecs, suitesWithChangedInputs } from "./changed-inputs.ts";
 import { findTestFiles, tierOf } from "./tiers.ts";
-import { needsBuild, schedule } from "./weight.ts";
+import { findUpstreamFiles } from "./upstream-files.ts";
+import { needsBuild, schedule, usesSeed } from "./weight.ts";
 
 const repository = join(import.meta.dirname, "../..");
 
@@ -89,6 +90,21 @@ test("only tests that may start a program need a build", () => {
   for (const file of ["src/client/test-member/start-etcd.test.ts", "test/lifecycle/renewal.test.ts"]) {
     assert.ok(needsBuild(repository, ["src/raft/simulation.test.ts", file]), file);
   }
+});
+
+test("new seeds go to the files that draw from the seed, also through a helper", () => {
+  assert.ok(usesSeed(repository, "test/conformance/differential.test.ts"));
+  assert.ok(usesSeed(repository, "src/store/mvcc/store.model.test.ts"));
+  assert.ok(!usesSeed(repository, "test/server/auth/peer-port.test.ts"));
+});
+
+test("a tagged file runs with every upstream, and one that depends on the version with the newest", () => {
+  const [older, newest] = ["3.5.35", "3.7.4"].map((version) => findUpstreamFiles(repository, version));
+  const runsWith = (path: string) => [older!.includes(path), newest!.includes(path)];
+  assert.deepEqual(runsWith("test/server/cluster/mixed.full.test.ts"), [true, true]);
+  assert.deepEqual(runsWith("test/server/auth/callers.test.ts"), [false, true]);
+  assert.deepEqual(runsWith("test/conformance/range-stream.test.ts"), [false, true]);
+  assert.deepEqual(runsWith("test/server/v2/waits.test.ts"), [false, false]);
 });
 
 test("a suite joins the gate for committed, uncommitted and new inputs, and for its own files", async (t) => {

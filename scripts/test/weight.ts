@@ -16,10 +16,18 @@ export interface Batch {
 /** The product's code is not searched, except for the parts that serve tests. */
 const isTestCode = (path: string): boolean => /^(test|scripts|bench)\/|\/(testing|test-member)\//.test(path);
 
+interface ImportSearch {
+  readonly testFile: string;
+  readonly pattern: RegExp;
+  /** A directory that is not searched. */
+  readonly except?: string;
+}
+
 /** Whether the pattern occurs in the test, or in test code that it imports, directly or not. */
-function reaches(root: string, { testFile, pattern }: { testFile: string; pattern: RegExp }): boolean {
+function reaches(root: string, { testFile, pattern, except }: ImportSearch): boolean {
   const reached = new Set([testFile]);
   for (const path of reached) {
+    if (except !== undefined && path.startsWith(except)) continue;
     const text = readFileSync(join(root, path), "utf8");
     if (pattern.test(text)) return true;
     for (const target of findRelativeImports({ path, text })) {
@@ -38,6 +46,11 @@ function findWeight(root: string, testFile: string): "machine" | "core" | "light
 /** Whether one of the tests may start a built program. */
 export function needsBuild(root: string, files: readonly string[]): boolean {
   return files.some((testFile) => reaches(root, { testFile, pattern: /\benv\.APPLIANCE_TEST_BUILD\b/ }));
+}
+
+/** Whether TEST_SEED changes what the test does. The seed of a cluster's network only selects lost packets. */
+export function usesSeed(root: string, testFile: string): boolean {
+  return reaches(root, { testFile, pattern: /^import .*\btestSeeds?\b/m, except: "test/support/cluster/" });
 }
 
 /**

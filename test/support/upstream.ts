@@ -88,6 +88,11 @@ export function upstreamMinor(): number {
   return Number(upstreamVersion().split(".")[1]);
 }
 
+/** The flags with which `etcdutl` writes a data directory for upstream etcd. From 3.5 on, it needs none. */
+export function targetVersionFlags(): string[] {
+  return upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
+}
+
 interface MinorRange {
   readonly min?: number;
   readonly max?: number;

@@ -1,5 +1,5 @@
 // watch --progress-notify of the appliance's etcdctl on both servers, compared with the notifications that upstream
-// etcdctl 3.5.35 and 3.6.16 print. 3.4 does not have the flag.
+// etcdctl 3.5 and later print. 3.4 does not have the flag.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
@@ -18,6 +18,12 @@ const forms = {
   json: /^(progress notify: 2\n\{"Header":\{"cluster_id":\d+,"member_id":\d+,"revision":2,"raft_term":\d+\},"Events":\[\],"CompactRevision":0,"Canceled":false,"Created":false\}\n){3}/,
   fields: /^(progress notify: 2\n"ClusterID" : \d+\n"MemberID" : \d+\n"Revision" : 2\n"RaftTerm" : \d+\n){3}/,
 } as const;
+
+/** The appliance keeps the JSON of earlier versions, which scripts parse. */
+const formsOf37 = {
+  ...forms,
+  json: new RegExp(forms.json.source.replace("\\[\\]", "null").replace('"Created":false', '$&,"CancelReason":""')),
+};
 
 function startWatch(t: TestContext, tool: ServerKind, words: readonly string[]): Conversation {
   const [program, ...own] = etcdctlProgramOf[tool];
@@ -42,7 +48,7 @@ for (const kind of servers) {
     const silent = startWatch(t, "appliance", [...at, "k", "--rev=2"]);
     await silent.until(/first\n/);
     for (const tool of tools) {
-      for (const [form, pattern] of Object.entries(forms)) {
+      for (const [form, pattern] of Object.entries(tool === "upstream" && upstreamMinor() >= 7 ? formsOf37 : forms)) {
         const watch = startWatch(t, tool, [...at, "k", "--progress-notify", "-w", form]);
         await watch.until(pattern);
         watch.kill("SIGKILL");

@@ -1,4 +1,5 @@
 // check v2store on data directories of upstream etcd, with and without users' data in the v2 store.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { readdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";

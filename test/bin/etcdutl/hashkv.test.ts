@@ -1,4 +1,4 @@
-// hashkv on the store of an upstream member, compared with the member itself and, if there is one, with etcdutl 3.6.
+// hashkv on the store of an upstream member, compared with the member itself and, if there is one, with its etcdutl.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -7,6 +7,11 @@ import { runCommand } from "../../support/command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamMinor, upstreamSnapshotTool } from "../../support/upstream.ts";
 import { etcdutl, startOn, storeOf } from "./etcdutl.ts";
+
+/** Upstream 3.7 draws tables with Unicode lines. `output` has one character per byte. */
+function withAsciiBorders(output: string): string {
+  return Buffer.from(output, "latin1").toString().replaceAll("─", "-").replaceAll("│", "|").replace(/[┌-┼]/g, "+");
+}
 
 test("a store has the hash that its member returned, at every revision and in every format", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
@@ -33,6 +38,6 @@ test("a store has the hash that its member returned, at every revision and in ev
     assert.equal(exit !== 0, isRejected, stderr);
     if (upstreamMinor() < 6) continue;
     const upstream = await runCommand(upstreamSnapshotTool, ["hashkv", path, ...flags]);
-    assert.deepEqual({ exit, stdout, stderr }, { ...upstream }, flags.join(" "));
+    assert.deepEqual({ exit, stdout, stderr }, { ...upstream, stdout: withAsciiBorders(upstream.stdout) }, flags.join(" "));
   }
 });

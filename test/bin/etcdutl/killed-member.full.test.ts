@@ -10,7 +10,7 @@ import { waitForPreviousChange } from "../../support/cluster/previous-change.ts"
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor, targetVersionFlags, upstreamMinor } from "../../support/upstream.ts";
 import { startWriters, writesBeforeKill } from "./acknowledged-writes.ts";
 import { etcdutlOutput, startOn } from "./etcdutl.ts";
 
@@ -51,7 +51,7 @@ async function withClient(endpoint: string, talk: (client: EtcdClient) => Promis
   client.close();
 }
 
-/** Upstream etcd syncs its store when it starts, and then no more. */
+/** Upstream etcd syncs its store when it starts, and then no more. Version 3.7 would never become ready. */
 const seldom = ["--backend-batch-interval", "1h", "--backend-batch-limit", "1000000"] as const;
 const ways = [
   { what: "as it does by itself", flags: [] },
@@ -60,7 +60,7 @@ const ways = [
 
 for (const { what, flags } of ways) {
   test(`an upstream member that syncs its store ${what} is killed, and everything acknowledged is imported`, async (t) => {
-    if (requireUpstream(t, "etcd") === undefined) return;
+    if (!requireUpstreamMinor(t, flags === seldom ? { max: 5 } : {})) return;
     const dir = await temporaryDirectory(t);
     const [theirs, reference, imported] = ["theirs", "reference", "imported"].map((name) => join(dir, name));
     const server = await TestServer.start("upstream", ["--data-dir", theirs!, ...flags]);
@@ -138,7 +138,7 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
   const writers = await startWriters(t, [server.endpoint]);
   await server.kill();
   await writers.ended;
-  const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
+  const target = targetVersionFlags();
   const output = await etcdutlOutput("export", own!, "--data-dir", exported!, ...target);
   t.diagnostic(output);
   const upstream = await factsOf(t, "upstream", exported!);
@@ -150,7 +150,7 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
 });
 
 test("a change of users that is only in the log is applied by either program", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined) return;
+  if (!requireUpstreamMinor(t, { max: 5 })) return;
   const dir = await temporaryDirectory(t);
   const [theirs, appliance] = [join(dir, "theirs"), join(dir, "appliance")];
   const server = await TestServer.start("upstream", ["--data-dir", theirs, ...seldom]);

@@ -9,7 +9,7 @@ import { byTier, testSeed as seed } from "../../../src/platform/base/testing/tes
 import { runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, upstreamEtcdctl, targetVersionFlags } from "../../support/upstream.ts";
 import { etcdutl, etcdutlOutput, startOn } from "./etcdutl.ts";
 
 /** MOVED_KEYS=200000 moves more of them, besides three more megabytes. TEST_SEED repeats the data. */
@@ -41,7 +41,7 @@ async function ctl(endpoint: string, ...words: readonly string[]): Promise<strin
 }
 
 /** For `export`, if upstream etcd is older than the appliance's cluster version. */
-const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
+const target = targetVersionFlags();
 
 test("a member moves to the appliance and back, with history, leases, users, members and identity", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;

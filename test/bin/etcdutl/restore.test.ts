@@ -12,7 +12,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { killAndWait, nextOutput } from "../../support/child-process.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, targetVersionFlags, upstreamMinor } from "../../support/upstream.ts";
 import { etcdutl, etcdutlOutput, sameMember, startOn, storeOf, upstreamTool } from "./etcdutl.ts";
 import type { FoundHash } from "./filling.ts";
 
@@ -131,7 +131,7 @@ test("revisions increase by the requested number, and earlier ones are compacted
   const later = await appliance.client.hash();
   await appliance.server.stop();
   const exported = join(dir, "exported");
-  const version = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
+  const version = targetVersionFlags();
   await etcdutlOutput("export", target, "--data-dir", exported, ...version);
   const { client } = await startOn(t, "upstream", exported);
   assert.deepEqual(await client.hash(), later);

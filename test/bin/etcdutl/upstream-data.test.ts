@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, upstreamEtcdctl, targetVersionFlags } from "../../support/upstream.ts";
 import { etcdutlOutput, sameMember, startOn, upstreamTool } from "./etcdutl.ts";
 import { Filler, type FoundHash } from "./filling.ts";
 
@@ -143,7 +143,7 @@ test("each server starts as it is on a store with authentication", async (t) => 
   const { server: middle } = await startOn(t, "appliance", imported!);
   await asksFor(middle.endpoint);
   await middle.stop();
-  const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
+  const target = targetVersionFlags();
   await etcdutlOutput("export", imported!, "--data-dir", back!, ...target);
   const { server: again } = await startOn(t, "upstream", back!);
   await asksFor(again.endpoint);

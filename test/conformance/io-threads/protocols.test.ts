@@ -1,6 +1,4 @@
 import "./enable.ts";
 import "../grpc-transcript.test.ts";
 import "../../server/json-gateway/bad-clients.test.ts";
-import "../../server/json-gateway/conversation.test.ts";
 import "../../server/auth/certificates.test.ts";
-import "../../server/tls/one-port.test.ts";

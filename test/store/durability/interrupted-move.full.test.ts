@@ -17,7 +17,7 @@ import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, targetVersionFlags } from "../../support/upstream.ts";
 import { mayMount, SmallDisk } from "./small-disk.ts";
 
 const triesAll = process.env.INTERRUPTED_STEPS === "all";
@@ -85,7 +85,7 @@ const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> =
   export: ({ appliance }) => [
     "export",
     appliance,
-    ...(upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : []),
+    ...(targetVersionFlags()),
   ],
 };
 

@@ -6,7 +6,7 @@ function parseSeed(text: string): number {
   throw new Error(`Cannot use TEST_SEED=${text}; expected a whole number from 0 to ${seedMax}`);
 }
 
-/** The seed of every random choice in tests. It is 1 unless set; the full tier sets a new one and prints it. */
+/** The seed of every random choice in tests. It is 1 unless set; the full tier sets another one and prints it. */
 export const testSeed: number = parseSeed(process.env.TEST_SEED ?? "1");
 
 /** Consecutive seeds that begin with `testSeed`, so that setting TEST_SEED to one that failed runs it first. */
