@@ -68,8 +68,11 @@ class ClientWatches implements WatcherClient {
   #nextId = 0n;
   #failures = 0;
   #isFull = false;
-  /** Exists while a large response is being sent, and holds the responses after it. */
-  #afterLarge: (readonly Buffer[])[] | undefined;
+  /**
+   * Exists while a large or fragmented response is being sent, and holds the responses after it. Meanwhile no requests
+   * are read and hubs deliver nothing, so events and notices come only from the own stream, in the member's order.
+   */
+  #held: Buffer[] | undefined;
   #awaitsMemory = false;
   #isClosed = false;
 
@@ -112,14 +115,18 @@ class ClientWatches implements WatcherClient {
     watcher.claimedRevision = 0;
     this.#progress.lastEventRevision = Math.max(this.#progress.lastEventRevision, lastRevision);
     this.#send([before, watcher.idField!, after]);
+    if (isFragment) this.#hold();
+    else this.#release();
   }
 
   onNotice(watcher: Watcher, response: Response): void {
     const wasCanceling = watcher.state === "canceling";
     if (!response.canceled) watcher.advance(response.header?.revision ?? 0);
     else this.#end(watcher, response.compactRevision > 0 ? "compacted" : "ended");
-    this.#respond({ ...response, watchId: watcher.id });
+    this.#send([encodeResponse({ ...response, watchId: watcher.id })]);
     if (wasCanceling && watcher.state === "compacted") this.#finishCancel(watcher);
+    // A member that cancels a watcher sends no further fragments for it.
+    if (response.canceled && !watcher.isPositionKnown) this.#release();
   }
 
   onShared(watcher: Watcher): void {
@@ -368,35 +375,44 @@ class ClientWatches implements WatcherClient {
   // Responses to the client
 
   get #hasRoom(): boolean {
-    return !this.#isFull && this.#afterLarge === undefined;
+    return !this.#isFull && this.#held === undefined;
   }
 
   #respond(fields: Partial<Response>): void {
-    this.#send([encodeResponse(fields)]);
+    if (this.#held === undefined) this.#send([encodeResponse(fields)]);
+    else this.#held.push(encodeResponse(fields));
+  }
+
+  #hold(): void {
+    this.#held ??= [];
+    this.#updateFlow();
+  }
+
+  #release(): void {
+    if (this.#held === undefined) return;
+    for (const response of this.#held) this.#send([response]);
+    this.#held = undefined;
+    this.#updateFlow();
   }
 
   #send(pieces: readonly Buffer[]): void {
-    if (this.#afterLarge !== undefined) this.#afterLarge.push(pieces);
-    else if (!this.#call.sendEncoded(pieces)) {
+    if (!this.#call.sendEncoded(pieces)) {
       this.#isFull = true;
       this.#updateFlow();
     }
   }
 
-  #sendLarge(watcher: Watcher, { before, after }: Events): void {
-    const held: (readonly Buffer[])[] = [];
+  #sendLarge(watcher: Watcher, { before, after, isFragment }: Events): void {
     const { revision } = etcdserverpb.WatchResponse.decode(before).header!;
     this.#progress.lastEventRevision = Math.max(this.#progress.lastEventRevision, revision);
     watcher.isPositionKnown = false;
     watcher.claimedRevision = 0;
-    this.#afterLarge = held;
     const message = this.#own!.stream.passLarge(Buffer.concat([before, watcher.idField!, after]), () => {
-      this.#afterLarge = undefined;
-      for (const pieces of held) this.#send(pieces);
+      if (isFragment) return;
       this.refreshPositions();
-      this.#updateFlow();
+      this.#release();
     });
-    this.#updateFlow();
+    this.#hold();
     this.#call.sendLarge(message);
   }
 
