@@ -59,6 +59,8 @@ test("the Lock service gives a lock to one client at a time", (t) =>
     const name = Buffer.from("lock");
     const lock = (lease: bigint) => lockstep.call(Lock.Lock, v3lockpb.LockRequest.create({ name, lease }));
     const first = await lock(1n);
+    // Unlike upstream, the appliance rewrites a key of version 1 for a repeated call.
+    await lockstep.call(KV.Put, etcdserverpb.PutRequest.create({ key: keyOf(first), lease: 1n }));
     await lock(1n);
     const second = lock(0xabcdefn);
     await untilKeys(lockstep, 2);
@@ -108,6 +110,8 @@ test("the Election service elects, proclaims and resigns in turn", (t) =>
     };
     await leaderNow();
     await campaign(1n, "one");
+    // Unlike upstream, the appliance rewrites a key of version 1 for a repeated call.
+    await lockstep.call(KV.Put, etcdserverpb.PutRequest.create({ key: (await leaderKey()).key, lease: 1n }));
     await campaign(1n, "one again");
     await campaign(1n, "one again");
     const leader = await leaderKey();

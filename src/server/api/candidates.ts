@@ -2,14 +2,19 @@ import { prefixEnd } from "../../platform/base/index.ts";
 import type { Identity } from "../../store/auth/index.ts";
 import { type CancelReason, type ServerCall, StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
-import { decodePayload, type Member } from "../core/index.ts";
+import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
+import { reportWrite } from "./call-writes.ts";
 
 // Locks and elections work alike: each candidate puts a key, named after its lease, under a common prefix. The oldest
 // key (smallest create revision) wins, and the others wait until the keys before theirs are deleted (etcd:
 // concurrency).
+//
+// Calls with the same name and lease share a key. They may run on different members, and their writes may commit in any
+// order. So a call that fails deletes the key only if no other can rely on it: it has created the key, and nobody has
+// written it since. A call that finds such a key rewrites it, which keeps its place in the queue.
 
-const { RangeRequest, RequestOp, PutRequest, Compare } = etcdserverpb;
+const { RangeRequest, RequestOp, PutRequest, Compare, DeleteRangeRequest, TxnRequest } = etcdserverpb;
 const { CompareResult, CompareTarget, SortOrder, SortTarget } = etcdserverpb;
 
 /** A candidate that waits until all older candidates are gone. */
@@ -44,7 +49,7 @@ export function oldestCandidate(name: Buffer): etcdserverpb.RangeRequest {
   });
 }
 
-export function getOperation(key: Buffer): etcdserverpb.RequestOp {
+function getOperation(key: Buffer): etcdserverpb.RequestOp {
   return RequestOp.create({ requestRange: RangeRequest.create({ key }) });
 }
 
@@ -63,6 +68,57 @@ export function createdAt(key: Buffer, revision: number): etcdserverpb.Compare {
     key,
     createRevision: BigInt(revision),
   });
+}
+
+interface Entry {
+  readonly create: etcdserverpb.RequestOp;
+  /** Runs instead of `create` if the key exists, and its creator could still delete it. */
+  readonly rewrite: etcdserverpb.RequestOp;
+  readonly reads?: readonly etcdserverpb.RequestOp[];
+}
+
+/** Builds the transaction that joins a queue. It succeeds if it creates the key. The results of `reads` come last. */
+export function enterQueue(key: Buffer, { create, rewrite, reads = [] }: Entry): etcdserverpb.TxnRequest {
+  const isUnshared = Compare.create({ result: CompareResult.EQUAL, target: CompareTarget.VERSION, key, version: 1n });
+  const requestTxn = TxnRequest.create({ compare: [isUnshared], success: [rewrite] });
+  return TxnRequest.create({
+    compare: [createdAt(key, 0)],
+    success: [create, ...reads],
+    failure: [RequestOp.create({ requestTxn }), getOperation(key), ...reads],
+  });
+}
+
+/** Returns the key-value that `enterQueue` has found; undefined if it has created the key. */
+export function findAdopted(entered: Awaited<ReturnType<Member["kv"]["txn"]>>): mvccpb.KeyValue | undefined {
+  return entered.succeeded ? undefined : firstKeyValue(entered.responses[1] as RangeResult);
+}
+
+export function firstKeyValue({ payloads: [first] }: RangeResult): mvccpb.KeyValue | undefined {
+  return first === undefined ? undefined : decodePayload(first);
+}
+
+/**
+ * Waits until the key created at `revision` is the oldest. If that fails, it deletes the key unless it is shared.
+ * @returns a revision at which the key was the oldest; undefined if it was deleted during the wait
+ */
+export async function waitForTurn(
+  member: Member,
+  waiter: Waiter & { readonly key: Buffer },
+): Promise<number | undefined> {
+  const { key, revision, call, identity } = waiter;
+  try {
+    await waitForPredecessors(member, waiter);
+    const found = await member.kv.range(RangeRequest.create({ key, keysOnly: true }), identity);
+    return firstKeyValue(found)?.createRevision === revision ? found.revision : undefined;
+  } catch (error) {
+    const modRevision = BigInt(revision);
+    const leave = TxnRequest.create({
+      compare: [Compare.create({ result: CompareResult.EQUAL, target: CompareTarget.MOD, key, modRevision })],
+      success: [RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key }) })],
+    });
+    reportWrite(call, await member.kv.txn(leave, identity));
+    throw error;
+  }
 }
 
 /** Resolves when no candidate older than `revision` is left; rejects if the call ends first. */

@@ -212,3 +212,87 @@ test("the key of a lock with a negative lease ID has a minus sign, as upstream's
   const { key } = await lock(member, LockRequest.create({ name, lease: -5n }), openCall());
   assert.equal(key.toString(), "election/-5");
 });
+
+const recipes = {
+  Lock: (member: Member, lease: bigint, call = openCall()) => lock(member, LockRequest.create({ name, lease }), call),
+  Campaign: (member: Member, lease: bigint, call = openCall()) =>
+    campaign(member, CampaignRequest.create({ name, lease }), call),
+};
+
+for (const [method, enter] of Object.entries(recipes)) {
+  /** Lease 1 is the owner, and lease 2 has no key yet. */
+  const setUp = async (t: TestContext) => {
+    const member = await startMember(t);
+    for (const id of [1n, 2n]) await member.leases.grant(etcdserverpb.LeaseGrantRequest.create({ id, ttl: 60n }));
+    await enter(member, 1n);
+    const wait = async () => {
+      const call = openCall();
+      const outcome = enter(member, 2n, call).then(
+        () => "owner",
+        ({ message }: Error) => message,
+      );
+      await settle();
+      return { call, outcome };
+    };
+    const remove = (lease: number) =>
+      member.kv.deleteRange(DeleteRangeRequest.create({ key: Buffer.from(`election/${lease}`) }));
+    return { member, wait, remove, hasKey: () => member.kv.keyState("election/2") !== undefined };
+  };
+
+  // A first call that commits after its repetition is the second one here.
+  for (const [cancelled, which] of ["first", "second"].entries()) {
+    test(`${method}: if the ${which} of two calls with one lease is cancelled, the other keeps the key`, async (t) => {
+      const { wait, remove, hasKey } = await setUp(t);
+      const waiters = [await wait(), await wait()];
+      waiters[cancelled]!.call.giveUp();
+      assert.equal(await waiters[cancelled]!.outcome, "context canceled");
+      await remove(1);
+      assert.deepEqual([await waiters[1 - cancelled]!.outcome, hasKey()], ["owner", true]);
+    });
+  }
+
+  for (const how of ["adopted", "created again"]) {
+    test(`${method}: a late clean-up keeps the key that an owner has ${how}`, async (t) => {
+      const { member, wait, remove, hasKey } = await setUp(t);
+      const first = await wait();
+      const reconnected = Promise.withResolvers<void>();
+      for (const write of ["txn", "deleteRange"] as const) {
+        const original = member.kv[write].bind(member.kv);
+        t.mock.method(member.kv, write, (request: never) => reconnected.promise.then<unknown>(() => original(request)));
+      }
+      first.call.giveUp();
+      await settle();
+      t.mock.restoreAll();
+      await remove(1);
+      if (how === "created again") await remove(2);
+      await enter(member, 2n);
+      reconnected.resolve();
+      assert.deepEqual([await first.outcome, hasKey()], ["context canceled", true]);
+    });
+  }
+
+  test(`${method}: a waiter fails if its key is deleted, even if a later call creates it again`, async (t) => {
+    const { wait, remove } = await setUp(t);
+    const first = await wait();
+    await remove(2);
+    const second = await wait();
+    await remove(1);
+    assert.match(await first.outcome, /session is expired|not leader/);
+    assert.equal(await second.outcome, "owner");
+  });
+
+  test(`${method}: repeated calls rewrite a key once, and an observer sees only the owner`, async (t) => {
+    const { member, wait, remove } = await setUp(t);
+    const seen: string[] = [];
+    await observe(member, {
+      clock: new ManualClock(),
+      request: LeaderRequest.create({ name }),
+      call: openCall(),
+      send: ({ kv }) => seen.push(`${kv!.key} v${kv!.version}`) > 0,
+    });
+    for (let round = 0; round < 3; round++) await Promise.all([wait(), enter(member, 1n)]);
+    await remove(1);
+    await settle();
+    assert.deepEqual(seen, ["election/1 v1", "election/1 v2", "election/2 v2"]);
+  });
+}

@@ -2,16 +2,17 @@ import { etcdError } from "../../platform/base/index.ts";
 import type { Identity } from "../../store/auth/index.ts";
 import type { ServerCall } from "../../wire/grpc/index.ts";
 import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
-import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
+import { decodePayload, type Member } from "../core/index.ts";
 import { identify } from "./call-credentials.ts";
 import { reportWrite } from "./call-writes.ts";
 import {
   candidateKey,
   createdAt,
-  getOperation,
+  enterQueue,
+  findAdopted,
   oldestCandidate,
   putOperation,
-  waitForPredecessors,
+  waitForTurn,
 } from "./candidates.ts";
 
 const { DeleteRangeRequest, RequestOp, TxnRequest } = etcdserverpb;
@@ -26,33 +27,16 @@ export async function campaign(
   const identity = identify(member, call);
   const lease = await member.leases.forSession(request.lease, identity);
   const key = candidateKey(request.name, lease);
-  const entered = await member.kv.txn(
-    TxnRequest.create({
-      compare: [createdAt(key, 0)],
-      success: [putOperation(key, { value: request.value, lease })],
-      failure: [getOperation(key)],
-    }),
-    identity,
-  );
-  let { revision } = reportWrite(call, entered);
-  /** The value that the candidate had already proclaimed. */
-  let previous: Buffer | undefined;
-  const leader = () => LeaderKey.create({ name: request.name, key, rev: BigInt(revision), lease });
-  if (!entered.succeeded) {
-    const own = decodePayload((entered.responses[0] as RangeResult).payloads[0]!);
-    revision = own.createRevision;
-    previous = own.value;
-  }
-  try {
-    if (previous !== undefined && !previous.equals(request.value)) {
-      await proclaimAs(member, { leader: leader(), call, identity }, request.value);
-    }
-    await waitForPredecessors(member, { name: request.name, revision, call, identity });
-  } catch (error) {
-    await resignAs(member, { leader: leader(), call, identity });
-    throw error;
-  }
-  return CampaignResponse.create({ header: member.header(entered.revision), leader: leader() });
+  const put = putOperation(key, { value: request.value, lease });
+  const entered = reportWrite(call, await member.kv.txn(enterQueue(key, { create: put, rewrite: put }), identity));
+  const adopted = findAdopted(entered);
+  const revision = adopted?.createRevision ?? entered.revision;
+  const leader = LeaderKey.create({ name: request.name, key, rev: BigInt(revision), lease });
+  if (adopted?.value.equals(request.value) === false)
+    await proclaimAs(member, { leader, call, identity }, request.value);
+  const electedAt = await waitForTurn(member, { name: request.name, key, revision, call, identity });
+  if (electedAt === undefined) throw etcdError("ElectionNotLeader");
+  return CampaignResponse.create({ header: member.header(entered.revision), leader });
 }
 
 /** v3electionpb.Election/Proclaim: a leader changes its value. */

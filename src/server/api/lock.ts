@@ -1,24 +1,25 @@
 import { etcdError } from "../../platform/base/index.ts";
 import type { ServerCall } from "../../wire/grpc/index.ts";
 import { etcdserverpb, v3lockpb } from "../../wire/protobuf/index.ts";
-import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
+import type { Member, RangeResult } from "../core/index.ts";
 import { identify } from "./call-credentials.ts";
 import { reportWrite } from "./call-writes.ts";
 import {
   candidateKey,
-  createdAt,
-  getOperation,
+  enterQueue,
+  findAdopted,
+  firstKeyValue,
   oldestCandidate,
   putOperation,
-  waitForPredecessors,
+  waitForTurn,
 } from "./candidates.ts";
 
-const { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
+const { DeleteRangeRequest, PutRequest, RequestOp } = etcdserverpb;
 const noValue = Buffer.alloc(0);
 
 /**
  * v3lockpb.Lock/Lock: waits until this lease's key is the oldest under the name. Without a lease, one of 60 s is
- * created that nobody renews. A call that ends while it waits deletes its key.
+ * created that nobody renews. A call that ends while it waits deletes its key, unless another call shares it.
  */
 export async function lock(
   member: Member,
@@ -30,28 +31,22 @@ export async function lock(
   const key = candidateKey(request.name, lease);
   const owner = RequestOp.create({ requestRange: oldestCandidate(request.name) });
   const entered = await member.kv.txn(
-    TxnRequest.create({
-      compare: [createdAt(key, 0)],
-      success: [putOperation(key, { value: noValue, lease }), owner],
-      failure: [getOperation(key), owner],
+    enterQueue(key, {
+      create: putOperation(key, { value: noValue, lease }),
+      rewrite: RequestOp.create({ requestPut: PutRequest.create({ key, ignoreValue: true, ignoreLease: true }) }),
+      reads: [owner],
     }),
     identity,
   );
-  const [own, oldest] = reportWrite(call, entered).responses;
-  const revision = entered.succeeded ? entered.revision : firstKeyValue(own as RangeResult)!.createRevision;
-  const holder = firstKeyValue(oldest as RangeResult);
+  reportWrite(call, entered);
+  const revision = findAdopted(entered)?.createRevision ?? entered.revision;
+  const holder = firstKeyValue(entered.responses.at(-1) as RangeResult);
   if (holder === undefined || holder.createRevision === revision) {
     return v3lockpb.LockResponse.create({ header: member.header(entered.revision), key });
   }
-  try {
-    await waitForPredecessors(member, { name: request.name, revision, call, identity });
-  } catch (error) {
-    reportWrite(call, await member.kv.deleteRange(DeleteRangeRequest.create({ key }), identity));
-    throw error;
-  }
-  const still = await member.kv.range(RangeRequest.create({ key }), identity);
-  if (still.payloads.length === 0) throw etcdError("LockSessionExpired");
-  return v3lockpb.LockResponse.create({ header: member.header(still.revision), key });
+  const heldAt = await waitForTurn(member, { name: request.name, key, revision, call, identity });
+  if (heldAt === undefined) throw etcdError("LockSessionExpired");
+  return v3lockpb.LockResponse.create({ header: member.header(heldAt), key });
 }
 
 /** v3lockpb.Lock/Unlock: deletes the key that Lock returned. */
@@ -64,9 +59,4 @@ export async function unlock(
   const deletion = DeleteRangeRequest.create({ key: request.key });
   const deleted = reportWrite(call, await member.kv.deleteRange(deletion, identify(member, call)));
   return v3lockpb.UnlockResponse.create({ header: member.header(deleted.revision) });
-}
-
-function firstKeyValue(result: RangeResult) {
-  const first = result.payloads[0];
-  return first === undefined ? undefined : decodePayload(first);
 }

@@ -21,7 +21,10 @@ export type CancelOptions = Pick<CallOptions, "signal" | "failsOnStall">;
 /** The part of a session that a `QueueSlot` needs. */
 export type Holder = Pick<Session, "client" | "leaseId">;
 
-/** A session's key in a queue: there is one per session and queue. */
+/**
+ * A session's key in a queue: there is one per session and queue. After a failed attempt, its deletion may still
+ * commit at any time, so the next attempt needs a new session.
+ */
 export interface QueueSlot {
   readonly session: Holder;
   /** `<name>/` */
