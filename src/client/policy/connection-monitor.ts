@@ -23,6 +23,8 @@ export interface ConnectionUse {
   readonly kind: "call" | "stream";
   readonly requestBytes: number;
   readonly onStall: StallAction;
+  /** It is a Lock or Campaign RPC, whose cancellation makes the member delete a key. */
+  readonly isCandidate?: boolean | undefined;
   cancel(reason: ClientError): void;
 }
 
@@ -100,6 +102,10 @@ export class ConnectionMonitor<C extends MemberConnection> {
     this.#health = "silent";
     this.#cancel("move");
     void this.makesProgress();
+  }
+
+  cancelAll(): void {
+    for (const action of ["move", "fail", "wait"] as const) this.#cancel(action);
   }
 
   /** Closes the connection after its last use. */

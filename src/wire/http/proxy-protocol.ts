@@ -58,6 +58,8 @@ export interface ClusterReport {
   readonly alarms?: readonly string[];
   /** Changes when proxies have to fetch the CA bundle and the CRL again. Absent if the member shares no CA. */
   readonly trustDigest?: string;
+  /** A cancelled Lock or Campaign keeps a key that another call shares. Releases up to 1.2 delete it. */
+  readonly keepsSharedCandidates?: boolean;
   /** `committed` and `applied` are raft log indexes. */
   readonly committed: number;
   readonly applied: number;
@@ -88,6 +90,7 @@ export function decodeClusterReport(text: string): ClusterReport {
     ...(report.compactRevision !== undefined && { compactRevision: parseCount(report.compactRevision) }),
     ...(Array.isArray(report.alarms) && { alarms: report.alarms.map(String) }),
     ...(typeof report.trustDigest === "string" && { trustDigest: report.trustDigest }),
+    ...(report.keepsSharedCandidates === true && { keepsSharedCandidates: true }),
     committed: parseCount(report.committed),
     applied: parseCount(report.applied),
     revision: parseCount(report.revision),

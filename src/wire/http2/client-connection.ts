@@ -139,8 +139,8 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   }
 
   /** Accepts no more requests, and closes once the running ones are done. */
-  leave(): void {
-    this.#leave("the client is closing the connection");
+  leave(reason = "the client is closing the connection"): void {
+    this.#leave(reason);
   }
 
   /** Any received frame shows that the server is alive: see `receivedChunks`. */

@@ -97,7 +97,7 @@ export class MemberCall {
       path,
       metadata: leftMs === undefined ? metadata : [...metadata, ["grpc-timeout", formatTimeout(leftMs)]],
       memory,
-      use: { kind: use.kind, onStall, requestBytes: message.length },
+      use: { ...use, onStall, requestBytes: message.length },
       wholeBytesMax,
       receiveBytesMax,
       onMessage: deliver,

@@ -20,7 +20,7 @@ interface MethodAccess {
 }
 
 export interface ProxiedMethod extends MethodAccess {
-  readonly use: Pick<ConnectionUse, "kind" | "onStall">;
+  readonly use: Pick<ConnectionUse, "kind" | "onStall" | "isCandidate">;
   readonly needsLeader: boolean;
 }
 
@@ -67,17 +67,13 @@ const accessByPath = new Map<string, MethodAccess>([
   ],
 ]);
 
+const candidates: readonly string[] = [Election.Campaign.path, services["v3lockpb.Lock"].Lock.path];
 /** These wait for other clients, so their silence is normal. */
-const waiting = [
-  Election.Observe,
-  Election.Campaign,
-  services["v3lockpb.Lock"].Lock,
-  services["grpc.health.v1.Health"].Watch,
-];
+const waiting = [...candidates, Election.Observe.path, services["grpc.health.v1.Health"].Watch.path];
 
 function chooseUse(path: string, kind: MethodKind): ProxiedMethod["use"] {
   if (kind === "watch") return { kind: "stream", onStall: "move" };
-  if (waiting.some((method) => method.path === path)) return { kind: "stream", onStall: "fail" };
+  if (waiting.includes(path)) return { kind: "stream", onStall: "fail", isCandidate: candidates.includes(path) };
   const isMaintenance = path !== Maintenance.Status.path && chooseStallAction(path, { failsOnStall: true }) === "wait";
   if (isMaintenance) return { kind: "call", onStall: "wait" };
   return { kind: "call", onStall: kind === "read" || kind === "renewals" ? "move" : "fail" };

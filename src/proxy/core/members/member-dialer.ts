@@ -97,10 +97,7 @@ export class MemberDialer {
   }
 
   closeAll(reason: string): void {
-    for (const { connection } of [...this.#unclosed]) {
-      connection.destroy(reason);
-      connection.leave();
-    }
+    for (const link of [...this.#unclosed]) link.giveUp(reason);
   }
 
   #dial(lane: Lane): void {
@@ -162,7 +159,7 @@ export class MemberDialer {
       onSilent: () => this.#probeAll(),
       onDead: (reason) => {
         if (this.links.every(({ liveness }) => liveness.isWaiting)) this.#events.dead(reason);
-        else link.connection.destroy(reason);
+        else link.giveUp(reason);
         this.#probeAll();
       },
     });

@@ -60,6 +60,9 @@ export class MemberLink implements MemberConnection {
   /** The value of `receivedBytes` when a probe last found the connection silent. */
   #silentAtBytes = -1;
   readonly #onSilent: () => void;
+  /** The Lock and Campaign calls on this connection. */
+  readonly #candidates = new Set<ConnectionUse>();
+  #isGivenUp = false;
   #pingedMs = Number.NEGATIVE_INFINITY;
 
   constructor(socket: Duplex, options: LinkOptions) {
@@ -119,6 +122,25 @@ export class MemberLink implements MemberConnection {
 
   /** Registers a call or a stream for failover. @returns a function to call when it has ended */
   use(use: ConnectionUse): () => void {
+    if (use.isCandidate !== true) return this.#register(use);
+    const release = this.#register(this.#guard(use));
+    this.#candidates.add(use);
+    return () => {
+      this.#candidates.delete(use);
+      release();
+    };
+  }
+
+  /** Makes a Lock or Campaign ignore cancellations while they are unsafe. */
+  #guard(use: ConnectionUse): ConnectionUse {
+    const { kind, onStall, requestBytes } = use;
+    const cancel = (reason: ClientError): void => {
+      if (this.upstream.mayFailCandidates) use.cancel(reason);
+    };
+    return { kind, onStall, requestBytes, cancel };
+  }
+
+  #register(use: ConnectionUse): () => void {
     const release = this.monitor.add(use);
     if (use.kind !== "stream" || use.onStall !== "move") return release;
     this.upstream.movables.add(use);
@@ -129,8 +151,9 @@ export class MemberLink implements MemberConnection {
   }
 
   /** Like `use`, for a request on a connection of its own. It is also cancelled if the member is given up. */
-  useBeside(use: ConnectionUse): () => void {
-    const release = this.use(use);
+  useBeside(request: ConnectionUse): () => void {
+    const use = request.isCandidate === true ? this.#guard(request) : request;
+    const release = this.#register(use);
     this.upstream.separate.set(use, this);
     return () => {
       this.upstream.separate.delete(use);
@@ -167,6 +190,16 @@ export class MemberLink implements MemberConnection {
     this.connection.destroy("the connection was closed");
   }
 
+  /** Closes a connection that seems dead. The member may only be paused, so it stays for calls that must not fail. */
+  giveUp(reason: string): void {
+    const isKept = this.#candidates.size > 0 && !this.upstream.mayFailCandidates;
+    this.#isGivenUp = true;
+    this.liveness.stop();
+    if (!isKept) this.connection.destroy(reason);
+    this.connection.leave(reason);
+    if (isKept) this.monitor.cancelAll();
+  }
+
   #noteFailedProbe(): void {
     if (this.isSilent || !this.liveness.isWaiting || this.monitor.isUsable) return;
     this.#silentAtBytes = this.receivedBytes;
@@ -175,6 +208,8 @@ export class MemberLink implements MemberConnection {
 
   /** The ping tells a dead connection from a member that waits for a quorum. */
   async #probe(): Promise<void> {
+    // A paused member would read all pings at once, and close the connection because they are too many.
+    if (this.#isGivenUp) return;
     // A fleet must not add to the load of members that have already reported their failure.
     const { reportsFailure } = this.upstream;
     const sendsRequest = this.connection.hasFreeStream && !reportsFailure;

@@ -9,6 +9,7 @@ import { ErrorCode, Http2Server, type Http2Stream, http2Limits } from "../../../
 import { RecordingHandler } from "../../../wire/http2/testing/recording-handler.ts";
 import { callMember } from "../calls/member-call.ts";
 import { lostText } from "../calls/member-stream.ts";
+import { methodAt } from "../calls/methods.ts";
 import { streamLimits } from "../limits.ts";
 import { MemberPool } from "./member-pool.ts";
 
@@ -23,6 +24,7 @@ class FakeMember {
   readonly requests: { path: string; stream: Http2Stream }[] = [];
   dialMs = 0;
   isDown = false;
+  keepsSharedCandidates = true;
   /** How long calls take, and how long the probes that need a quorum. */
   callMs = 0;
   quorumMs = 0;
@@ -64,6 +66,7 @@ class FakeMember {
       ...lineage,
       isLearner: false,
       canPush: true,
+      keepsSharedCandidates: this.keepsSharedCandidates,
       committed: 1,
       applied: 1,
       revision: 1,
@@ -296,3 +299,47 @@ test("an HTTP request ends soon after the connection that monitors it, unless th
   await pass(2_000);
   assert.deepEqual(cancelled, ["a"]);
 });
+
+for (const path of ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"]) {
+  for (const fault of ["cut off", "paused"]) {
+    for (const older of ["a", "b", "none"]) {
+      test(`${path} at a member that is ${fault} fails only if no member is older: ${older}`, async (t) => {
+        const { a, b, pool, pass, call, connect } = setUp(t);
+        for (const member of [a, b]) member.keepsSharedCandidates = member.name !== older;
+        await connect();
+        a.callMs = 30_000;
+        const request = {
+          session: { upstream: undefined },
+          memory: unlimitedReservation(),
+          metadata: [],
+          message: Buffer.alloc(0),
+        };
+        const outcomes: Record<string, string> = {};
+        for (const one of [path, put, "/etcdserverpb.KV/Compact"]) {
+          void callMember(pool, { ...request, path: one })
+            .then(String, () => "failed")
+            .then((text) => {
+              outcomes[one] = text;
+            });
+        }
+        const cancel = t.mock.fn();
+        pool.upstreams[0]!.dialer.links[0]!.useBeside({ ...methodAt(path).use, requestBytes: 0, cancel });
+        await pass(100);
+        a.quorumMs = 60_000;
+        a.isDown = true;
+        if (fault === "paused") a.silenceConnections();
+        await pass(20_000);
+        assert.equal((await call(range)).result, "b");
+        for (const socket of a.sockets) socket.resume();
+        await pass(11_000);
+        assert.deepEqual(
+          [outcomes[path], cancel.mock.callCount() > 0],
+          older === "none" ? ["failed", true] : ["a", false],
+        );
+        assert.equal(outcomes[put], "failed");
+        if (fault === "paused")
+          assert.deepEqual([outcomes["/etcdserverpb.KV/Compact"], a.sockets[0]!.writable], ["failed", false]);
+      });
+    }
+  }
+}

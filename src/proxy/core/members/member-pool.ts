@@ -212,6 +212,7 @@ export class MemberPool {
         for (const listener of this.compactionListeners) listener();
       },
       hasBetter: () => this.hasBetterThan(upstream),
+      keepsSharedCandidates: () => this.#upstreams.every((member) => member.keepsSharedCandidates),
       isPreferred: () => choose(this.#upstreams) === upstream,
       findHealthy: (limit) => this.#findHealthy(limit),
     });

@@ -37,6 +37,11 @@ export interface Member {
   readonly hasOrderedProgress: boolean;
   /** Whether it would authenticate a v2 client without a password as the CN of the proxy's certificate. */
   readonly lendsIdentity: boolean;
+  /**
+   * Whether the proxy may fail a Lock or Campaign here. Its client would repeat it at any member. Unless both members
+   * have `keepsSharedCandidates`, the clean-up of the first call can then delete the key of a lock's holder.
+   */
+  readonly mayFailCandidates: boolean;
   /** The streams that can continue at another member. */
   readonly movables: Set<ConnectionUse>;
   /** The requests that have connections of their own, each with the connection that monitors it. */

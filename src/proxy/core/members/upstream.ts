@@ -25,6 +25,8 @@ interface UpstreamPool {
   findObjection(result: ProbeResult): string | undefined;
   compacted(): void;
   hasBetter(): boolean;
+  /** Whether every member does. */
+  keepsSharedCandidates(): boolean;
   isPreferred(): boolean;
   findHealthy(limit: CallLimit): Promise<MemberLink>;
 }
@@ -38,6 +40,8 @@ export class Upstream implements Member {
   readonly separate: Member["separate"] = new Map();
   /** The shortest time in which it has responded since it connected. */
   roundTripMs: number = Number.POSITIVE_INFINITY;
+  /** From its last report, also while it cannot be reached. */
+  keepsSharedCandidates = false;
   readonly #deps: UpstreamDeps;
   readonly #pool: UpstreamPool;
   #probed: ProbeResult | undefined;
@@ -45,6 +49,7 @@ export class Upstream implements Member {
   /** It has made no progress while another member did. */
   #isStalled = false;
   #isStopped = false;
+  #isDestroyed = false;
   #failure = "";
   #loggedState = "unfit 0";
   /** The connection whose reports are read. */
@@ -81,6 +86,10 @@ export class Upstream implements Member {
 
   get canPush(): boolean {
     return this.#probed?.kind === "report" && this.#probed.state.canPush === true;
+  }
+
+  get mayFailCandidates(): boolean {
+    return this.#isDestroyed || (this.keepsSharedCandidates && this.#pool.keepsSharedCandidates());
   }
 
   get reportsFailure(): boolean {
@@ -134,7 +143,7 @@ export class Upstream implements Member {
     if (this.#probed?.kind === "withheld") this.#reportedHealth = "learner";
   }
 
-  /** Closes all connections to the member. It is dialled again later. */
+  /** Gives up all connections to the member. It is dialled again later. */
   failed(reason: string): void {
     this.dialer.closeAll(reason);
     const error = new ClientError({ code: Status.unavailable, message: reason });
@@ -153,6 +162,7 @@ export class Upstream implements Member {
   }
 
   destroy(reason: string): void {
+    this.#isDestroyed = true;
     this.movables.clear();
     this.stop();
     this.failed(reason);
@@ -226,6 +236,7 @@ export class Upstream implements Member {
     }
     const isCompacted = this.#probed !== undefined && result.state?.compactRevision !== this.state?.compactRevision;
     this.#probed = result;
+    this.keepsSharedCandidates = result.kind === "report" && result.state.keepsSharedCandidates === true;
     if (isCompacted && this.movables.size > 0) this.#pool.compacted();
     this.#failure = "";
     this.roundTripMs = Math.min(this.roundTripMs, elapsedMs);

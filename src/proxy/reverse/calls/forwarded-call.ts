@@ -192,7 +192,7 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
   }
 }
 
-type Use = Pick<ConnectionUse, "kind" | "onStall">;
+type Use = Pick<ConnectionUse, "kind" | "onStall" | "isCandidate">;
 const movedUse: Use = { kind: "call", onStall: "wait" };
 
 /** One attempt of a call: its stream to one member. */
@@ -200,6 +200,7 @@ class Attempt implements ResponseReceiver, ConnectionUse {
   readonly member: Http2Stream;
   kind: Use["kind"];
   onStall: Use["onStall"];
+  readonly isCandidate: Use["isCandidate"];
   readonly #call: ForwardedCall;
   readonly #link: MemberLink;
   readonly #startMs: MonotonicMs;
@@ -218,6 +219,7 @@ class Attempt implements ResponseReceiver, ConnectionUse {
     this.#startMs = link.deps.clock.monotonicMs();
     this.kind = request.use.kind;
     this.onStall = request.use.onStall;
+    this.isCandidate = request.use.isCandidate;
     this.member = link.connection.request(request.headers, this, request.isBodyless);
     this.#release = link.use(this);
   }

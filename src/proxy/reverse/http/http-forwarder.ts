@@ -160,13 +160,14 @@ export class HttpForwarder {
     };
     // A read moves only once, because it may itself be what stalls the members.
     const onStall = progress.hasMoved && kind.kind === "read" ? "wait" : kind.use.onStall;
-    let release = link.useBeside({ kind: kind.use.kind, onStall, requestBytes: 0, cancel });
+    let release = link.useBeside({ ...kind.use, onStall, requestBytes: 0, cancel });
     const end = (): void => release();
     const keepAsStream = (): void => {
       const isMovable = kind.kind === "watch" || kind.kind === "renewals";
       if (kind.use.onStall === "wait") return;
       release();
       release = link.useBeside({
+        ...kind.use,
         kind: "stream",
         onStall: isMovable ? "move" : "fail",
         requestBytes: 0,

@@ -54,7 +54,7 @@ test("a stream gets a report at once, after a change other than the revision, an
   const stream = await follow();
   member.revision++;
   await clock.advance(1_000);
-  assert.deepEqual(stream.reports, [{ leader: "1", revision: 1, canPush: true }]);
+  assert.deepEqual(stream.reports, [{ leader: "1", revision: 1, canPush: true, keepsSharedCandidates: true }]);
   member.leader = 2n;
   await clock.advance(250);
   assert.equal(stream.reports[1]!.leader, "2");

@@ -154,7 +154,12 @@ export class ReportFeed {
   }
 
   async #report(): Promise<ClusterReport> {
-    return { ...(await this.#deps.report()), canPush: true, ...(this.#isStalled && { isStalled: true }) };
+    return {
+      ...(await this.#deps.report()),
+      canPush: true,
+      keepsSharedCandidates: true,
+      ...(this.#isStalled && { isStalled: true }),
+    };
   }
 
   async #refresh(): Promise<void> {
