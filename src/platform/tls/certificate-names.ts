@@ -1,7 +1,7 @@
 // SANs and key usages of a certificate, parsed from the strings of node:crypto.
 import type { X509Certificate } from "node:crypto";
 import { parseIp } from "../address/index.ts";
-import { allowsUsage, matchesHostName, type Usage } from "../x509/index.ts";
+import { allowsUsage, matchesHostName, readSanText, type Usage } from "../x509/index.ts";
 
 interface CertificateNames {
   readonly dns: readonly string[];
@@ -11,8 +11,8 @@ interface CertificateNames {
 /** `DNS:a.test, IP Address:10.0.0.1, URI:"with, comma"`: unusual values are quoted, as in JSON. */
 const alternativeName = /([A-Za-z ]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g;
 
-export function parseSans({ subjectAltName = "" }: X509Certificate): CertificateNames {
-  const names = [...subjectAltName.matchAll(alternativeName)].map(([, kind, value]) => ({
+export function parseSans(certificate: X509Certificate): CertificateNames {
+  const names = [...readSanText(certificate).matchAll(alternativeName)].map(([, kind, value]) => ({
     kind,
     value: value!.startsWith('"') ? String(JSON.parse(value!)) : value!,
   }));

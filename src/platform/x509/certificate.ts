@@ -92,6 +92,15 @@ export function findCommonName(x509: X509Certificate): string | undefined {
   }
 }
 
+/** The SANs in Node's text form. Node throws for an empty or malformed extension, which any client can present. */
+export function readSanText(x509: X509Certificate): string {
+  try {
+    return x509.subjectAltName ?? "";
+  } catch {
+    return "";
+  }
+}
+
 function decodePublicKey(x509: X509Certificate): KeyObject {
   try {
     return x509.publicKey;

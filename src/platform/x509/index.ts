@@ -6,6 +6,7 @@ export {
   findParseError,
   formatSubject,
   isSelfIssued,
+  readSanText,
   type Usage,
 } from "./certificate.ts";
 export { CertificateError } from "./certificate-error.ts";

@@ -4,6 +4,7 @@
 //
 // where each UTF-8 byte of the name other than a-z and 0-9 is written as a hyphen and two hexadecimal digits.
 import type { X509Certificate } from "node:crypto";
+import { readSanText } from "./certificate.ts";
 
 export interface ProxyIdentity {
   /** The machine ID, or the proxy's name if the CA is not shared. */
@@ -25,5 +26,5 @@ export function findHostUser(sans: readonly string[]): string | undefined {
 export function findProxyIdentity(certificate: X509Certificate): ProxyIdentity | undefined {
   const host = /^O=etcd proxy\nOU=(.+)$/.exec(certificate.subject ?? "")?.[1];
   if (host === undefined) return undefined;
-  return { host, user: findHostUser([certificate.subjectAltName?.replace(/^DNS:/, "") ?? ""]) };
+  return { host, user: findHostUser([readSanText(certificate).replace(/^DNS:/, "")]) };
 }
