@@ -165,12 +165,13 @@ export class ClusterConsoleApi implements ConsoleApi {
     return this.#members.endpoints(token).catch(() => endpoints);
   }
 
-  /** The connection settings for a logged-in user. */
+  /** The connection settings for a visitor. With `via`, a reverse proxy does not apply its host user. */
   #connectAs(token: string | undefined): ConnectOptions {
     const { connect } = this.#deps;
-    if (token === undefined) return connect;
+    const via = ["via", "2 etcd-console"] as const;
+    if (token === undefined) return { ...connect, options: { ...connect.options, metadata: [via] } };
     const { credentials: _, ...clientOptions } = connect.clientOptions;
-    const options = { ...connect.options, metadata: [["token", token] as const] };
+    const options = { ...connect.options, metadata: [via, ["token", token] as const] };
     return { ...connect, clientOptions, options };
   }
 

@@ -9,13 +9,15 @@ import { test } from "node:test";
 import { WebSocket } from "ws";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Site } from "../../lifecycle/site.ts";
+import { freeAddress } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
+import { EtcdProcess } from "../../support/etcd-process.ts";
 import { type Host, hangTimeout } from "../../support/hosts/host.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 
-const { Put } = services["etcdserverpb.KV"];
+const { Put, Range } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
 const { LeaseGrant, LeaseKeepAlive } = services["etcdserverpb.Lease"];
 const [allowed, noUser, denied, invalid] = [
@@ -145,6 +147,49 @@ test("a certificate's user works through a proxy and over JSON", async (t) => {
       check({ origin, "grpcgateway-accept": "local-client" }, noUser),
     ]);
     for (const watch of watches) watch.stop();
+  });
+
+  for (const kind of ["gRPC", "reverse"]) {
+    await t.test(`the clients of a ${kind} proxy on the host are not the host user`, async (t) => {
+      const [address, { url }] = [await freeAddress(), at(web)];
+      const args =
+        kind === "gRPC"
+          ? ["grpc-proxy", "start", `--listen-addr=${address}`, `--endpoints=${url}`]
+          : ["--proxy=on", `--listen-client-urls=http://${address}`, `--proxy-endpoints=${url}`];
+      const relay = new EtcdProcess([...site.command("etcd"), ...args, "--data-dir", web.at(kind)]);
+      t.after(() => relay.kill());
+      const target = { url: `http://${address}` };
+      await until(/"true"/, () => read(target, { method: "GET", path: "/health" }));
+      const [local, client] = [new EtcdClient(`localhost:${web.ports.client}`), new EtcdClient(address)];
+      for (const one of [local, client]) t.after(() => one.close());
+      const { id } = await local.request(LeaseGrant, LeaseGrant.request.create({ ttl: 600n }));
+      await local.request(Put, Put.request.create({ key, lease: id }));
+      const createRequest = etcdserverpb.WatchCreateRequest.create({ key });
+      for (const outcome of [
+        await client.call(Range, Range.request.create({ key, serializable: true })),
+        await client.exchange(Watch, Watch.request.create({ createRequest })),
+        await client.exchange(LeaseKeepAlive, LeaseKeepAlive.request.create({ id })),
+        await client.call(Put, Put.request.create({ key })),
+      ]) {
+        if (outcome.kind === "failed") assert.match(outcome.error.details, noUser);
+        else assert.match("cancelReason" in outcome.response ? outcome.response.cancelReason : "", noUser);
+      }
+      if (kind === "reverse") for (const get of [read, readByWebsocket]) assert.match(await get(target), noUser);
+    });
+  }
+
+  await t.test("the visitors of etcdctl console on the host need a login", async (t) => {
+    const { hostname, port, origin: url } = new URL(`http://${await freeAddress()}`);
+    const args = ["console", "--endpoints", at(web).url, "--listen", hostname, "--port", port];
+    const relay = new EtcdProcess([...site.command("etcdctl"), ...args]);
+    t.after(() => relay.kill());
+    const headers = { origin: url, "x-etcd-console": "page", "content-type": "application/json" };
+    const get = (name: string) => read({ url }, { method: "GET", path: `/console/api/${name}`, headers });
+    await until(/needsLogin/, () => get("host"));
+    assert.match(await read({ url }, { headers }), noUser);
+    assert.match(await readByWebsocket({ url }, { origin: url }), noUser);
+    assert.match(await get("members"), noUser);
+    assert.match(await read({ url }, { path: "/console/api/doctor", headers }), /login-required/);
   });
 
   await t.test("the host user is never root, and never exposed", async () => {

@@ -105,6 +105,8 @@ export class MemberStream implements ResponseReceiver {
     this.#holding = new Holding(options.memory);
     const headers = link.pseudoHeaders("POST", options.path);
     headers.push(["content-type", "application/grpc"], ["te", "trailers"], ...options.metadata);
+    // The endpoint may be a reverse proxy, which gives its host user to calls without this field.
+    if (!options.metadata.some(([name]) => name === "via")) headers.push(["via", deps.via]);
     if (deps.hidesCertificate && connection.peer.isEncrypted && !options.metadata.includes(localClientField))
       headers.push([intermediaryField, "application/grpc"]);
     this.#stream = connection.request(headers, this, false);

@@ -13,7 +13,7 @@ export interface UpstreamDeps extends LivenessDeps {
   readonly fraction: () => number;
   /** Connects to a client URL, with TLS if it requires that. */
   dial(url: string): Promise<Duplex>;
-  /** The value of `via` for this proxy's own requests, by which it recognizes a loop. */
+  /** The value of `via` for requests that have none. By it, a reverse proxy recognizes a relay or a loop. */
   readonly via: string;
   /** Returns the value of the `proxyField` header. Without the header, members do not list this proxy. */
   readonly describe?: () => string;
