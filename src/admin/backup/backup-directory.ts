@@ -3,6 +3,8 @@
 //   etcd-<time>-r<revision>.db    a backup, which has passed its test restore
 //   etcd-<time>-r<revision>.unverified, etcd-<time>-r<revision>.stale
 //                                 a marker of that backup, with the reason: see `Marker`
+//   etcd-<time>-r<revision>.interim
+//                                 marks an interim backup, and stays with its changes if the snapshot is dropped
 //   etcd-<time>-r<revision>.<first>.changes
 //                                 changes written after that backup, see change-file.ts
 //   .etcd-backup-lock             held during a backup
@@ -89,6 +91,10 @@ export interface BackupDirectory {
   accept(backup: Backup, facts: { readonly takenAt: Date; readonly doubt?: string | undefined }): Promise<void>;
   /** Removes a backup, durably. */
   remove(backup: Backup): Promise<void>;
+  /** Removes only the snapshot of an interim backup. Its changes then belong to the backup before it. */
+  dropSnapshot(backup: Backup): Promise<void>;
+  /** Turns an interim backup into a regular one. */
+  promote(backup: Backup): Promise<void>;
   /** Removes everything not accepted, and releases the lock. */
   close(): Promise<void>;
 }
@@ -127,30 +133,48 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
         `${path} has ${humanBytes(free)} free, but ${what} need ${humanBytes(bytes)}; free up space or choose another --directory`,
       );
     },
-    accept: ({ name, marker }, { takenAt, doubt = "" }) =>
+    accept: ({ name, marker, isInterim }, { takenAt, doubt = "" }) =>
       asOwner(async () => {
         // An interrupted run may have left a marker with this name.
         await removeMarkers(path, name);
         if (marker !== undefined) await replaceFile(join(path, markerName(name, marker)), doubt, { mode: 0o600 });
+        if (isInterim) await replaceFile(join(path, interimName(name)), "", { mode: 0o600 });
+        else await rm(join(path, interimName(name)), { force: true });
         await utimes(unverified, takenAt, takenAt);
         await rename(unverified, join(path, name));
         await makeNamesDurable(hostDisk(), join(path, name));
       }),
-    remove: ({ name }) =>
-      asOwner(async () => {
-        // Change files are useless without their backup.
-        for (const file of await readdir(path)) {
-          if (parseChangeFileName(file)?.backup === backupStem(name)) await rm(join(path, file));
-        }
-        await rm(join(path, name));
-        await makeNamesDurable(hostDisk(), join(path, name));
-        await removeMarkers(path, name);
-      }),
+    remove: ({ name }) => asOwner(() => removeBackup(path, name)),
+    dropSnapshot: ({ name }) => asOwner(() => removeSnapshot(path, name)),
+    promote: ({ name }) => asOwner(() => rm(join(path, interimName(name)))),
     async close() {
       await clear().finally(() => lock.release());
       if (owner === undefined) await handOverBackups(path);
     },
   };
+}
+
+/** Also removes the changes that are useless without the backup: its own, and those of dropped snapshots after it. */
+async function removeBackup(directory: string, name: string): Promise<void> {
+  const files = await readdir(directory);
+  const backups = parseBackups(files);
+  const dropped = files
+    .flatMap((file) => (file.endsWith(interimSuffix) ? (parseStem(file)?.name ?? []) : []))
+    .filter((interim) => !files.includes(interim))
+    .filter((interim) => backups.find((base) => isInOrder(base) && base.name < interim)?.name === name);
+  const stems = new Set([name, ...dropped].map(backupStem));
+  for (const file of files) {
+    if (stems.has(parseChangeFileName(file)?.backup ?? "")) await rm(join(directory, file));
+  }
+  for (const interim of dropped) await rm(join(directory, interimName(interim)), { force: true });
+  await removeSnapshot(directory, name);
+  await rm(join(directory, interimName(name)), { force: true });
+}
+
+async function removeSnapshot(directory: string, name: string): Promise<void> {
+  await rm(join(directory, name));
+  await makeNamesDurable(hostDisk(), join(directory, name));
+  await removeMarkers(directory, name);
 }
 
 async function removeMarkers(directory: string, name: string): Promise<void> {
@@ -178,7 +202,7 @@ export async function readDoubt(directory: string, { name, marker }: Backup): Pr
 }
 
 /** Lists the backups, newest first, without creating anything in the directory. */
-async function listBackups(path: string): Promise<Backup[]> {
+export async function listBackups(path: string): Promise<Backup[]> {
   const entries = await readdir(path, { withFileTypes: true });
   return parseBackups(entries.filter((entry) => entry.isFile()).map(({ name }) => name));
 }
@@ -209,6 +233,14 @@ export interface Backup {
   readonly revision: number;
   /** Absent if the backup is verified. */
   readonly marker?: Marker | undefined;
+  /** Set if the recorder took it because users or permissions had changed. It does not count in the retention. */
+  readonly isInterim?: true;
+}
+
+const interimSuffix = ".interim";
+
+function interimName(backupName: string): string {
+  return backupStem(backupName) + interimSuffix;
 }
 
 const markers = ["unverified", "stale"] as const;
@@ -237,13 +269,13 @@ export function parseBackups(names: Iterable<string>): Backup[] {
   const all = new Set(names);
   return newestFirst([...all].flatMap((name) => parseBackupName(name) ?? [])).map((backup) => {
     const marker = markers.find((candidate) => all.has(markerName(backup.name, candidate)));
-    return marker === undefined ? backup : { ...backup, marker };
+    return { ...backup, ...(marker && { marker }), ...(all.has(interimName(backup.name)) && { isInterim: true }) };
   });
 }
 
 /** Whether the file may be a snapshot of any tool. Dot files are locks, and a .part file is incomplete. */
 export function isSnapshotName(name: string): boolean {
-  return !/^\.|\.(part|unverified|stale|cluster\.age|changes(\.partial|\.age)?)$/.test(name);
+  return !/^\.|\.(part|unverified|stale|interim|cluster\.age|changes(\.partial|\.age)?)$/.test(name);
 }
 
 const form = /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z-r(\d{1,16})\.db$/;

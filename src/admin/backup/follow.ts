@@ -1,5 +1,5 @@
 // Records everything that is written to the cluster after the newest backup, from whichever member has a quorum, until
-// it is aborted. A watch does not report users, roles or alarms: those come from the backup.
+// it is aborted. A watch does not report users, roles or alarms: those come from the backup (see interim-backups.ts).
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -8,9 +8,11 @@ import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
 import { errorMessage } from "../../platform/base/index.ts";
 import { becomeAccount, nameProcess, tryLock } from "../../platform/host/index.ts";
 import type { Reporter } from "../reporter.ts";
+import { mayQueryAuth, queryAuth } from "./auth-state.ts";
 import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
 import { Copier } from "./copier.ts";
 import { describeBreak, findSources, ignoreClientError, queryView, type Source } from "./find-sources.ts";
+import { InterimBackups } from "./interim-backups.ts";
 import { backupRetryMsMax, copyChangesEveryMs, retryMs } from "./limits.ts";
 import { type BackupOptions, rethrowAsFailedBackup, saveBackup } from "./make-backup.ts";
 import { RecorderStatus } from "./recorder-status.ts";
@@ -64,6 +66,7 @@ async function follow(options: FollowOptions): Promise<void> {
 class Recorder {
   readonly #options: FollowOptions;
   readonly #status: RecorderStatus;
+  readonly #interim: InterimBackups;
   #waitMs: number = retryMs.first;
   /** The endpoint whose watch has failed last, which is used only if no other has a quorum. */
   #failedEndpoint: string | undefined;
@@ -78,6 +81,7 @@ class Recorder {
   constructor(options: FollowOptions, status: RecorderStatus) {
     this.#options = options;
     this.#status = status;
+    this.#interim = new InterimBackups(options, () => this.#save({ isInterim: true }));
   }
 
   async run(): Promise<void> {
@@ -92,6 +96,7 @@ class Recorder {
       }
     } finally {
       clearInterval(copying);
+      await this.#interim.waitUntilIdle();
       await this.#status.update({ isStopped: true });
     }
   }
@@ -123,17 +128,22 @@ class Recorder {
   /** @returns the longest pause before the next attempt */
   async #backUp({ isNewHistory }: { readonly isNewHistory: boolean }): Promise<number> {
     const { signal } = this.#options;
-    // The backup is copied in the background, so that an unreachable bucket does not delay the recording.
-    const options = { ...this.#options, skipsCopy: true, isNewHistory };
     try {
-      await this.#status.update({ isBackingUp: true });
-      await saveBackup(options).finally(() => this.#status.update({ isBackingUp: false }));
-      void this.#copy();
+      await this.#interim.waitUntilIdle();
+      await this.#save({ isNewHistory });
       return 0;
     } catch (error) {
       if (!signal.aborted) await this.#fail("backup failed", error);
       return backupRetryMsMax;
     }
+  }
+
+  async #save(kind: Pick<BackupOptions, "isNewHistory" | "isInterim">): Promise<void> {
+    // The backup is copied in the background, so that an unreachable bucket does not delay the recording.
+    const options = { ...this.#options, ...kind, skipsCopy: true };
+    await this.#status.update({ isBackingUp: true });
+    await saveBackup(options).finally(() => this.#status.update({ isBackingUp: false }));
+    void this.#copy();
   }
 
   async #fail(what: string, error: unknown): Promise<void> {
@@ -172,6 +182,7 @@ class Recorder {
     const position = await findResumePosition(directory, { backup, historySinceMs });
     const client = new Client(connect.clientOptions);
     let view = firstView;
+    let hasAuthStatus = false;
     const onRecording = (last: number): void => {
       reporter.info(`recording changes after revision ${last}, with ${backup.name}, from ${endpoint}`);
     };
@@ -182,7 +193,12 @@ class Recorder {
       view = seen ?? view;
       [this.#waitMs, this.#failure, this.#failedEndpoint] = [retryMs.first, undefined, undefined];
       this.#isAfterGap = false;
-      if (currentAtMs !== undefined) await this.#status.confirm({ currentAtMs, revision, backup: backup.name, view });
+      hasAuthStatus ||= await mayQueryAuth(connect.clientOptions);
+      const auth = hasAuthStatus ? await queryAuth(client, { ...connect.options, signal }) : undefined;
+      if (auth !== undefined) this.#interim.check(auth, backup);
+      if (currentAtMs !== undefined) {
+        await this.#status.confirm({ currentAtMs, revision, backup: backup.name, view, auth });
+      }
       return isSuperseded(directory, { backup, revision });
     };
     try {

@@ -15,6 +15,11 @@ export const silenceMsMax = 30_000;
 export const retryMs = { first: 500, most: 5_000 } as const;
 /** Longest pause between attempts at a backup that the recorder needs. */
 export const backupRetryMsMax = 300_000;
+/** The number of interim backups that keep their snapshots. */
+export const interimBackupsMax = 3;
+/** The pause after an interim backup, if one, two, or more were taken within `interimWindowMs`. */
+export const interimPausesMs = [60_000, 5 * 60_000, 60 * 60_000] as const;
+export const interimWindowMs = 4 * 60 * 60_000;
 /** The recorder is reported as lagging once it is more than this far behind the cluster. */
 export const recorderLagMsMax = 60_000;
 /** Maximum number of leases tracked as having a recorded TTL. */

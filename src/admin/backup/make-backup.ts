@@ -27,7 +27,8 @@ import { type BackupTarget, describeBreak } from "./find-sources.ts";
 import { clockErrorMsMax, copyRetryAgeMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
-import { type Pruning, planPruning } from "./retention.ts";
+import { isReachedByChanges } from "./resume-position.ts";
+import { type Pruning, planPruning, selectSurplusInterim } from "./retention.ts";
 import type { BackupSettings } from "./settings.ts";
 import {
   readCopyFailure,
@@ -50,6 +51,8 @@ export interface BackupOptions {
   readonly signal: AbortSignal;
   /** Set if the cluster's history is known not to continue the recorded changes. */
   readonly isNewHistory?: boolean;
+  /** See `Backup`. The first backup of a history is always a regular one. */
+  readonly isInterim?: boolean;
   /** Set if the caller copies the backup. */
   readonly skipsCopy?: boolean;
 }
@@ -217,6 +220,7 @@ async function makeBackup(directory: BackupDirectory, options: Attempt): Promise
   const backup: Backup = {
     ...createBackupEntry(chooseTime(takenAt, { last, reporter }), revision),
     ...(doubt === undefined ? {} : { marker: isStale ? "stale" : "unverified" }),
+    ...(options.isInterim && (isStale || !isNewHistory) && { isInterim: true }),
   };
   if (!isStale) {
     // The state is written first, so that the recorder never mistakes the new backup for part of the old history.
@@ -238,7 +242,18 @@ async function makeBackup(directory: BackupDirectory, options: Attempt): Promise
   if (pruning.kind === "remove") {
     for (const old of pruning.surplus) await removeOldBackup(directory, old, backup);
   }
+  if (backup.isInterim) await limitInterimBackups(directory);
   return { backup, endpoint: source.endpoint, sizeBytes, restored, doubt, pruning, copied: [] };
+}
+
+/** Every revision stays restorable: a snapshot that follows a gap in the recording becomes a regular backup. */
+async function limitInterimBackups(directory: BackupDirectory): Promise<void> {
+  const backups = await directory.list();
+  for (const backup of selectSurplusInterim(backups)) {
+    const hasBase = backups.some((base) => isInOrder(base) && base.name < backup.name);
+    if (hasBase && (await isReachedByChanges(directory.path, backup))) await directory.dropSnapshot(backup);
+    else await directory.promote(backup);
+  }
 }
 
 interface Attempt extends BackupOptions {

@@ -34,7 +34,7 @@ export class RecorderStatus {
   }
 
   /** Publishes that all writes up to `currentAtMs` are recorded. That time must be only a moment ago. */
-  confirm(progress: Pick<RecorderState, "currentAtMs" | "revision" | "backup" | "view">): Promise<void> {
+  confirm(progress: Pick<RecorderState, "currentAtMs" | "revision" | "backup" | "view" | "auth">): Promise<void> {
     return this.update({ ...progress, currentAtUptimeMs: uptimeMs(), failure: undefined });
   }
 

@@ -35,6 +35,12 @@ export async function findResumePosition(
   return { last: backup.revision, lastEvents: [], file: undefined };
 }
 
+/** Whether the changes that were recorded before the backup reach its revision. */
+export async function isReachedByChanges(directory: string, { name, revision }: Backup): Promise<boolean> {
+  const file = (await listChangeFiles(directory)).findLast(({ backup }) => backup < backupStem(name));
+  return file !== undefined && (await readPosition(join(directory, file.name), file.firstRevision)).last >= revision;
+}
+
 async function readPosition(path: string, firstRevision: number): Promise<ResumePosition> {
   let [end, clusterId] = [0, 0n];
   let events: readonly mvccpb.Event[] = [];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { type Backup, createBackupEntry, newestFirst, parseBackupName } from "./backup-directory.ts";
-import { planPruning } from "./retention.ts";
+import { mayTakeInterim, planPruning, selectSurplusInterim } from "./retention.ts";
 
 const secondMs = 1_000;
 const dayMs = 86_400 * secondMs;
@@ -138,4 +138,36 @@ test("only a verified backup displaces the last verified one, and a stale one on
     });
     assert.deepEqual(plan(fourth), { kind: "remove", surplus: [marked, verified, old] });
   }
+});
+
+const asInterim = (backup: Backup): Backup => ({ ...backup, isInterim: true });
+
+test("interim backups displace no others, and are removed with the regular backup before them", () => {
+  const all = daily(6).map((backup, n) => ([1, 3, 4].includes(n) ? asInterim(backup) : backup));
+  const prune = (n: number, countMax: number) =>
+    planPruning(all[n]!, all.slice(0, n), { countMax, ageMsMax: 0, countMin: 1 });
+  assert.deepEqual(prune(4, 1), { kind: "remove", surplus: [] });
+  assert.deepEqual(prune(5, 3), { kind: "remove", surplus: [] });
+  assert.deepEqual(prune(5, 2), { kind: "remove", surplus: [all[1], all[0]] });
+});
+
+test("three interim backups are kept, and also the last verified one and the last one before a reset", () => {
+  const all = newestFirst(daily(5).map(asInterim));
+  assert.deepEqual(selectSurplusInterim(all), all.slice(3));
+  for (const change of [{ revision: 1 }, { marker: "unverified" as const }]) {
+    assert.deepEqual(selectSurplusInterim(all.map((one, n) => (n < 3 ? { ...one, ...change } : one))), all.slice(4));
+  }
+});
+
+test("while users keep changing, interim backups slow down to one an hour", () => {
+  const taken: Backup[] = [];
+  for (let minute = 0; minute < 400; minute++) {
+    const nowMs = start + minute * 60 * secondMs;
+    if (mayTakeInterim(taken.slice(-3), nowMs)) taken.push(createBackupEntry(new Date(nowMs), minute));
+  }
+  assert.deepEqual(
+    taken.map(({ revision }) => revision),
+    [0, 1, 6, 66, 126, 186, 246, 306, 366],
+  );
+  assert.ok(mayTakeInterim(taken, start - dayMs), "a clock that was ahead does not prevent backups");
 });

@@ -1,5 +1,6 @@
-// Decides which backups to remove after a new one was saved. Pure functions.
+// Decides which backups to remove after a new one was saved, and limits interim backups. Pure functions.
 import { type Backup, isInOrder, isVerified, newestFirst } from "./backup-directory.ts";
+import { interimBackupsMax, interimPausesMs, interimWindowMs } from "./limits.ts";
 
 export interface Retention {
   /** Maximum number of backups; 0 for no limit. */
@@ -24,12 +25,14 @@ export type Pruning =
  * The new backup counts towards the limits and is never removed. If the cluster has lost revisions, nothing is removed,
  * because only the old backups may still contain them. Pruning resumes once the backups made since the loss fill the
  * retention, but it spares the newest backup with a higher revision. The newest verified backup is always kept.
+ * An interim backup displaces nothing, and shares the place of the regular backup before it.
  */
 export function planPruning(
   added: Backup,
   earlier: readonly Backup[],
   { countMax, ageMsMax, countMin }: Retention,
 ): Pruning {
+  if (added.isInterim) return { kind: "remove", surplus: [] };
   // A stale backup does not show the cluster's real revision, so it can displace only other stale backups.
   const sorted = newestFirst(earlier).filter(
     (backup) => isInOrder(added) || (!isInOrder(backup) && backup.revision <= added.revision),
@@ -37,15 +40,36 @@ export function planPruning(
   const lastVerified = [added, ...sorted].find(isVerified);
   const at = sorted.findIndex(({ revision }) => revision > added.revision);
   const ahead = sorted[at];
-  // `at + 1` backups were made since the loss, including the new one. The minimum of 2 ensures that the first backup
-  // after a loss never removes anything.
-  if (ahead !== undefined && at + 1 < Math.max(countMax || countMin, 2)) return { kind: "hold", ahead };
+  // The place of a backup is the number of regular ones after it, including the new one.
+  let count = 1;
+  const places = sorted.map(({ isInterim }) => (isInterim ? count : count++));
+  // The minimum of 2 ensures that the first backup after a loss never removes anything.
+  if (ahead !== undefined && places[at]! < Math.max(countMax || countMin, 2)) return { kind: "hold", ahead };
   const surplus = sorted.filter((backup, n) => {
-    const place = n + 1;
+    const place = places[n]!;
     const isTooMany = countMax > 0 && place >= countMax;
     const isTooOld = ageMsMax > 0 && added.takenAtMs - backup.takenAtMs > ageMsMax;
     return backup !== lastVerified && (isTooMany || (isTooOld && place >= countMin));
   });
   if (ahead === undefined || !surplus.includes(ahead)) return { kind: "remove", surplus };
   return { kind: "remove", surplus: surplus.filter((backup) => backup !== ahead), spared: ahead };
+}
+
+/**
+ * Selects the interim backups beyond their limit, except the newest verified backup and the last one before a loss of
+ * revisions. `backups` must be sorted newest first.
+ */
+export function selectSurplusInterim(backups: readonly Backup[]): Backup[] {
+  const beforeLoss = backups.filter(isInOrder).filter((one, n, all) => one.revision > (all[n - 1] ?? one).revision);
+  return backups
+    .filter(({ isInterim }) => isInterim)
+    .slice(interimBackupsMax)
+    .filter((backup) => backup !== backups.find(isVerified) && !beforeLoss.includes(backup));
+}
+
+/** The rate follows from the existing interim backups, so it also holds for a recorder that keeps restarting. */
+export function mayTakeInterim(interim: readonly Backup[], nowMs: number): boolean {
+  const agesMs = interim.map(({ takenAtMs }) => Math.abs(nowMs - takenAtMs)).filter((ms) => ms < interimWindowMs);
+  const pauseMs = interimPausesMs.slice(0, agesMs.length).at(-1) ?? 0;
+  return agesMs.every((ms) => ms >= pauseMs);
 }

@@ -7,6 +7,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { readTrusted, replaceFile } from "../../platform/host/index.ts";
+import type { AuthState } from "../../store/datadir/index.ts";
 
 export interface RememberedMember {
   /** The member ID in hexadecimal. */
@@ -48,6 +49,8 @@ export interface RecorderState {
   /** The name of the backup that the changes follow. */
   readonly backup?: string | undefined;
   readonly view?: ClusterView | undefined;
+  /** The cluster's state at `currentAtMs`, if it is known. */
+  readonly auth?: AuthState | undefined;
   /** Why nothing is being recorded. */
   readonly failure?: string | undefined;
   /** Why the last attempt to copy the changes elsewhere failed. */

@@ -37,6 +37,7 @@ export {
   restorePoint,
 } from "./point-restore.ts";
 export { firstMembers, parseFirstMembers, restoreAsOwner } from "./restore-member.ts";
+export { type AuthState, readSnapshotAuth } from "./snapshot-auth.ts";
 export { openBackendInPlace } from "./stopped-backend.ts";
 export { checkHash, hashOfFile, type StoreStatus, statusOf } from "./store-file.ts";
 export { isV2Backup } from "./v2-backup.ts";

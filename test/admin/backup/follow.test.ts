@@ -1,15 +1,18 @@
 // Recording changes when things go wrong: an interrupted recorder, a compaction, another backup; and with TLS, users
 // and leases.
 import assert from "node:assert/strict";
-import { copyFile } from "node:fs/promises";
+import { copyFile, rm, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { readBackupAuth } from "../../../src/admin/backup/auth-state.ts";
+import { listBackups } from "../../../src/admin/backup/backup-directory.ts";
 import { choosePoint } from "../../../src/admin/backup/recorded.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
+import { hangTimeout } from "../../support/hosts/host.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
@@ -124,4 +127,47 @@ test("with TLS and users, and a certificate that is replaced while the recorder 
   await run("compaction", "3");
   await run("undo", "a", "--revision", "2", "--yes", "--directory", directory);
   assert.equal(await run("get", "a"), "a\n1\n");
+});
+
+test("changes of users are backed up, without displacing a backup or a recorded revision", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const root = ["--user=root:secret", "--dial-timeout=60s"];
+  const run = commandsFor(server.endpoint, root);
+  await run("user", "add", "root:secret");
+  await run("user", "grant-role", "root", "root");
+  const regular = await place.backUp(server.endpoint);
+  const flags = [...root, "--keep=1"];
+  const change = async (command: string, { isRecording = false } = {}) => {
+    // Recent interim backups would delay the next one.
+    for (const { name } of await listBackups(place.path)) await utimes(join(place.path, name), 1, 1);
+    await run("put", "a", command);
+    if (!isRecording) await run(...command.split(" "));
+    const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint, flags });
+    await recording.begun();
+    if (isRecording) await run(...command.split(" "));
+    await eventually("a backup", async () => recording.stderrText.includes("took an interim backup"), hangTimeout);
+    await recording.stop();
+    return readBackupAuth((await choosePoint(place.path, { kind: "latest" })).point.snapshot);
+  };
+  const kept = async () => (await listBackups(place.path)).map((one) => `${one.revision}${one.isInterim ? "i" : ""}`);
+  assert.deepEqual(await change("auth enable"), { isEnabled: true, revision: 3 });
+  assert.deepEqual(await change("role add a", { isRecording: true }), { isEnabled: true, revision: 4 });
+  assert.deepEqual(await change("auth disable", { isRecording: true }), { isEnabled: false, revision: 5 });
+  await change("role add b");
+  await change("role add c");
+  assert.deepEqual(await kept(), ["6i", "5i", "4i", "1"]);
+  const { point } = await choosePoint(place.path, { kind: "revision", revision: 3 });
+  assert.deepEqual([point.snapshot, (await Array.fromAsync(point.changes())).length], [regular, 2]);
+
+  // After a gap in the recording, the next snapshot is needed.
+  await rm(join(place.path, (await place.names()).find((name) => /-r3\..*changes$/.test(name))!));
+  await change("role add d");
+  assert.deepEqual(await kept(), ["7i", "6i", "5i", "4", "1"]);
+
+  const last = await place.backUp(server.endpoint, ["--keep=1"]);
+  assert.deepEqual(
+    (await place.names()).map((name) => join(place.path, name)),
+    [last],
+  );
 });
