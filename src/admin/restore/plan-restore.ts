@@ -8,6 +8,7 @@ import type { ChosenPoint, RestoreTarget } from "../backup/recorded.ts";
 import { AdminError } from "../error.ts";
 import type { KnownMembers } from "../known-members.ts";
 import { findService, findUnitName, type Service } from "../service.ts";
+import { type AuthEffect, predictAuthEffect } from "./auth-effect.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
 import type { Model } from "./like-member.ts";
 import { MemberData, type RestoreNote } from "./member-data.ts";
@@ -55,6 +56,8 @@ export interface RestorePlan extends Omit<PlanOptions, "serviceName" | "clientOp
   readonly member: LocalMember;
   /** The revision of the running member; undefined if it does not respond. */
   readonly currentRevision: number | undefined;
+  /** Undefined if the data is copied from `model`. */
+  readonly authEffect: AuthEffect | undefined;
   readonly note: RestoreNote | undefined;
   /** Whether the member was restored before, and has been written to since. */
   readonly isWritten: boolean;
@@ -73,6 +76,8 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
     const knownIds = known.members.flatMap(({ id }) => (id === undefined ? [] : [formatHexId(id)]));
     // Until a restore is complete, the cluster from before it may still be running.
     const earlierIds = isWritten ? [] : (note?.replacedIds ?? []);
+    const currentRevision = await member.revision();
+    const auth = chosen === undefined || currentRevision === undefined ? undefined : await member.auth();
     return {
       memberFile,
       settings,
@@ -89,7 +94,8 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
       member,
       note,
       service: serviceName === undefined ? undefined : await findService(serviceName),
-      currentRevision: await member.revision(),
+      currentRevision,
+      authEffect: chosen && (await predictAuthEffect(chosen.point.snapshot, auth)),
       isWritten,
     };
   } catch (error) {

@@ -3,6 +3,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { ClientOptions } from "../../client/light/index.ts";
 import type { ListedMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import type { AuthState } from "../../store/datadir/index.ts";
+import { mayQueryAuth, queryAuth } from "../backup/auth-state.ts";
+import { withEndpoint } from "../connection.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { getPeerTls, localPeerUrls, type PeerState, queryPeer, queryPeerState } from "../peer-queries.ts";
@@ -42,6 +45,16 @@ export class LocalMember {
     } catch {
       return undefined;
     }
+  }
+
+  /** Undefined if the member does not respond, or has no quorum. */
+  async auth(): Promise<AuthState | undefined> {
+    if (!(await mayQueryAuth(this.#options))) return undefined;
+    const clientOptions = { ...this.#options, attemptsMax: 1, onFailedAttempt: () => {} };
+    const options = { timeoutMs: requestTimeoutMs };
+    return withEndpoint({ clientOptions, options }, clientOptions.endpoints[0]!, (caller) =>
+      queryAuth(caller, options),
+    );
   }
 
   async untilHealthy({ members, service, signal, limitMs, onForeignMember }: Waiting) {

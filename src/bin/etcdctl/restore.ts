@@ -2,6 +2,7 @@ import type { ChosenPoint } from "../../admin/backup/recorded.ts";
 import { formatTime } from "../../admin/backup/revision-at-time.ts";
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { describeMembersSource, findKnownMembers } from "../../admin/known-members.ts";
+import type { AuthEffect } from "../../admin/restore/auth-effect.ts";
 import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
 import {
   checkStoppable,
@@ -26,6 +27,16 @@ import { clientOptions, prepare } from "./connection.ts";
 import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
 const oneSourceText = "exactly one of --latest, --revision, --at, --like or a file is required";
+
+const openText = "every client that can connect may read and change all keys";
+const formerText = "deleted users, old passwords and revoked permissions";
+const authWarnings: Record<Exclude<AuthEffect, "none">, string> = {
+  "turns off": `this restore turns authentication OFF, as it was at the backup: ${openText}`,
+  off: `authentication will be OFF, as it was at the backup: ${openText}`,
+  "turns on": "this restore turns authentication on, with the users, passwords and permissions of the backup",
+  reverts: `users or permissions have changed since the backup: ${formerText} come back, and newer ones are lost`,
+  "may revert": `the current users are unknown: if they have changed since the backup, ${formerText} come back`,
+};
 
 /** Restores this machine's member, as its settings describe it. */
 export async function restore(invocation: CliInvocation): Promise<void> {
@@ -149,17 +160,20 @@ function describeCopy(plan: RestorePlan, { label, peerUrl, restored }: Model): s
     `backup    the data of ${label}, from ${peerUrl}`,
     `restores  revision ${restored.revision}, as on ${label}`,
     ...(plan.note?.token === restored.token ? [] : describeDropped(plan, restored)),
+    `keeps     users, roles and the state of authentication as on ${label}`,
   ];
 }
 
 function describePoint(plan: RestorePlan, chosen: ChosenPoint): string[] {
   const { atMs, backup, point, revision } = chosen;
+  const { authEffect = "none" } = plan;
   const recorded = revision - backup.revision;
   return [
     `backup    ${point.snapshot}`,
     `restores  revision ${revision}${atMs === undefined ? "" : ` of ${formatTime(atMs)}`}${recorded === 0 ? "" : `: the backup, and ${recorded} revisions recorded after it`}`,
     ...describeDropped(plan, chosen),
     `keeps     users, roles and alarms as they were at the backup, ${formatTime(backup.takenAtMs)}`,
+    ...(authEffect === "none" ? [] : [`warning   ${authWarnings[authEffect]}`]),
   ];
 }
 

@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
+import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ServiceHost } from "../../support/hosts/service-host.ts";
 import { startRecording } from "./recording.ts";
@@ -88,4 +90,33 @@ test("outdated settings do not decide the members, and the other machines need n
   assert.match(recording.stderrText, /the cluster ID has changed; taking a new backup/);
   await recording.until(await m3.put("a", "2"));
   await recording.stop();
+});
+
+test("the plan warns if authentication is turned off or former users come back, also without a cluster", async (t) => {
+  const { machines, place, services } = await startMachines(t, "m1");
+  const [m1] = machines as [ServiceHost];
+  const root = ["--user=root:secret", "--dial-timeout=60s"];
+  const run = async (command: string) =>
+    assert.equal(await runEtcdctl([...command.split(" "), "--endpoints", m1.client, ...root], fakeIo()), 0);
+  const plan = async (...from: string[]) => (await m1.restore(...from, "--dry-run")).stdout;
+  const latest = ["--latest", "--directory", place.path];
+  for (const command of ["user add root:secret", "user grant-role root root", "user add ann:x"]) await run(command);
+  const open = await place.backUp(m1.client);
+  const alone = await place.at(`${place.path}-other`).backUp(m1.client);
+  assert.doesNotMatch(await plan(...latest), /warning/);
+  await run("auth enable");
+  assert.match(await plan(...latest), /turns authentication OFF/);
+  const withAnn = await place.backUp(m1.client, root);
+  assert.doesNotMatch(await plan(...latest), /warning/);
+  await run("user delete ann");
+  assert.match(await plan(...latest), /users or permissions have changed/);
+  await place.backUp(m1.client, root);
+  await run("auth disable");
+  assert.match(await plan(...latest), /turns authentication on/);
+
+  await services.run("stop", "m1");
+  assert.match(await plan(open), /turns authentication OFF/);
+  assert.match(await plan(alone), /authentication will be OFF/);
+  assert.match(await plan(withAnn), /users or permissions have changed/);
+  assert.match(await plan(...latest), /the current users are unknown/);
 });
