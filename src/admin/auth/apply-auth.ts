@@ -48,6 +48,7 @@ export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<T
     steps.push(step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role }))));
   }
   steps.push(...ownSteps);
+  // The Ansible role takes a backup if it finds this text.
   if (!isEnabled) steps.push(step("enable authentication", () => call(auth.AuthEnable, pb.AuthEnableRequest.create())));
   const title = steps.length > 0 ? "Change users and roles" : "authentication is enabled, with these users and roles";
   return { title, notes: [], steps };

@@ -17,3 +17,15 @@
     state: "{{ 'started' if etcd_backup_enabled | bool else 'stopped' }}"
     enabled: "{{ etcd_backup_enabled }}"
   notify: Backups changed
+
+# A restore of an earlier backup would turn authentication off, or lack the users of an adopted cluster.
+- name: Back up the first users
+  ansible.builtin.debug:
+    msg: The existing backups are from before the users.
+  vars:
+    etcd_auth_steps: "{{ hostvars[etcd_survey.coordinator or inventory_hostname].etcd_auth.steps | default([]) }}"
+  when:
+    - etcd_backup_enabled | bool
+    - "'enable authentication' in etcd_auth_steps or (etcd_tls_move == 'finish' and etcd_auth_steps | length > 0)"
+  changed_when: true
+  notify: Make a backup

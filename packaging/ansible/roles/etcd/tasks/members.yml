@@ -78,4 +78,5 @@
       etcdctl:
         argv: [auth, apply, "-"]
         input: "{{ {'roles': etcd_roles, 'users': {'root': {}} | combine(etcd_users)} | to_json | b64encode }}"
+      register: etcd_auth
       when: etcd_users | length > 0 and etcd_tls.isComplete | default(true)
