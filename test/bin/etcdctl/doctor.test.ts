@@ -12,7 +12,7 @@ import { applianceMinor, waitForClusterVersion } from "../../support/cluster/ver
 import { divergeBackend } from "../../support/data-faults.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
-import { requireUpstream, upstreamMinor, upstreamVersion } from "../../support/upstream.ts";
+import { requireUpstreamMinor, upstreamMinor, upstreamVersion } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
 
 interface Finding {
@@ -163,10 +163,10 @@ test("the doctor names a member whose data differs before the members have notic
 });
 
 test("the doctor finds members of another version", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined) return;
+  if (!requireUpstreamMinor(t, { max: applianceMinor - 1 })) return;
   const members = [appliance, appliance, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
-    await waitForClusterVersion(cluster, `3.${Math.min(upstreamMinor(), applianceMinor)}.0`);
+    await waitForClusterVersion(cluster, `3.${upstreamMinor()}.0`);
     const { exit, findings } = await diagnose(cluster.endpoints, ["--cluster"]);
     assert.ok(findings.some(({ text }) => text.startsWith("m1, m2, m3 have the same data")));
     const skew = findings.find(({ text }) => text.startsWith("members run different versions"));

@@ -69,3 +69,8 @@ export async function storeOf(dataDir: string, to: string): Promise<string> {
   await cp(join(dataDir, "member", "snap", "db"), to);
   return to;
 }
+
+/** Upstream 3.7 draws tables with Unicode lines. */
+export function withAsciiBorders(output: string): string {
+  return output.replaceAll("─", "-").replaceAll("│", "|").replace(/[┌-┼]/g, "+");
+}

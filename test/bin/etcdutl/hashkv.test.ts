@@ -6,12 +6,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { runCommand } from "../../support/command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamMinor, upstreamSnapshotTool } from "../../support/upstream.ts";
-import { etcdutl, startOn, storeOf } from "./etcdutl.ts";
-
-/** Upstream 3.7 draws tables with Unicode lines. `output` has one character per byte. */
-function withAsciiBorders(output: string): string {
-  return Buffer.from(output, "latin1").toString().replaceAll("─", "-").replaceAll("│", "|").replace(/[┌-┼]/g, "+");
-}
+import { etcdutl, startOn, storeOf, withAsciiBorders } from "./etcdutl.ts";
 
 test("a store has the hash that its member returned, at every revision and in every format", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
@@ -38,6 +33,7 @@ test("a store has the hash that its member returned, at every revision and in ev
     assert.equal(exit !== 0, isRejected, stderr);
     if (upstreamMinor() < 6) continue;
     const upstream = await runCommand(upstreamSnapshotTool, ["hashkv", path, ...flags]);
-    assert.deepEqual({ exit, stdout, stderr }, { ...upstream, stdout: withAsciiBorders(upstream.stdout) }, flags.join(" "));
+    const text = withAsciiBorders(Buffer.from(upstream.stdout, "latin1").toString());
+    assert.deepEqual({ exit, stdout, stderr }, { ...upstream, stdout: text }, flags.join(" "));
   }
 });

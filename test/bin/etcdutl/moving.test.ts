@@ -9,7 +9,7 @@ import { byTier, testSeed as seed } from "../../../src/platform/base/testing/tes
 import { runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamEtcdctl, targetVersionFlags } from "../../support/upstream.ts";
+import { requireUpstream, targetVersionFlags, upstreamEtcdctl } from "../../support/upstream.ts";
 import { etcdutl, etcdutlOutput, startOn } from "./etcdutl.ts";
 
 /** MOVED_KEYS=200000 moves more of them, besides three more megabytes. TEST_SEED repeats the data. */

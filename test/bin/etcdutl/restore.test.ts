@@ -13,7 +13,7 @@ import { killAndWait, nextOutput } from "../../support/child-process.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, targetVersionFlags, upstreamMinor } from "../../support/upstream.ts";
-import { etcdutl, etcdutlOutput, sameMember, startOn, storeOf, upstreamTool } from "./etcdutl.ts";
+import { etcdutl, etcdutlOutput, sameMember, startOn, storeOf, upstreamTool, withAsciiBorders } from "./etcdutl.ts";
 import type { FoundHash } from "./filling.ts";
 
 const [program, ...own] = ownCommand("etcdutl");
@@ -44,7 +44,7 @@ async function assertSameStatus(path: string): Promise<void> {
     const output = await etcdutlOutput("snapshot", "status", path, "-w", form);
     const upstream = await upstreamTool("status", path, "-w", form);
     if (upstreamMinor() < 6) assert.equal(output, upstream);
-    else assert.equal(output.split(/[,:|]/)[1], upstream.split(/[,:|]/)[1]);
+    else assert.equal(output.split(/[,:|]/)[1], withAsciiBorders(upstream).split(/[,:|]/)[1]);
   }
 }
 

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamEtcdctl, targetVersionFlags } from "../../support/upstream.ts";
+import { requireUpstream, targetVersionFlags, upstreamEtcdctl } from "../../support/upstream.ts";
 import { etcdutlOutput, sameMember, startOn, upstreamTool } from "./etcdutl.ts";
 import { Filler, type FoundHash } from "./filling.ts";
 

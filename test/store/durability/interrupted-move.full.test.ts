@@ -82,11 +82,7 @@ const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> =
     join(dir, "to", "wal"),
   ],
   import: ({ upstream }) => ["import", upstream],
-  export: ({ appliance }) => [
-    "export",
-    appliance,
-    ...(targetVersionFlags()),
-  ],
+  export: ({ appliance }) => ["export", appliance, ...targetVersionFlags()],
 };
 
 for (const [name, argsOf] of Object.entries(commands)) {
