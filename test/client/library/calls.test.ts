@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
 import { Client, compare, EtcdError, op } from "../../../src/client/library/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 
@@ -297,12 +298,12 @@ for (const kind of ["upstream", "appliance"] as const) {
 test("errors report whether to retry, and signals abort calls with their reason", async () => {
   // Nobody listens there: the address was free and is this process's own.
   const client = new Client({ endpoints: await freeAddress(), timeoutMs: 200 });
-  await assert.rejects(client.put("a", ""), (error) => {
-    assert.ok(error instanceof EtcdError);
-    assert.deepEqual([error.code, error.retry], ["TIMEOUT", "safe"]);
-    assert.match(error.message, /connection refused/);
-    return true;
+  // On a busy machine, a call can time out before the first dial has failed.
+  const refused = await eventually("a timeout names the dial error", async () => {
+    const error = await client.put("a", "").catch((error: unknown) => error);
+    return error instanceof EtcdError && /connection refused/.test(error.message) && error;
   });
+  assert.deepEqual([refused.code, refused.retry], ["TIMEOUT", "safe"]);
   const signal = AbortSignal.abort(new Error("stop"));
   await assert.rejects(client.get("a", { signal }), /^Error: stop$/);
   assert.deepEqual(await client.watch("a", { signal }).next(), { done: true, value: undefined });
