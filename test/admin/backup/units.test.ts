@@ -78,6 +78,12 @@ test("the timer runs daily, catches up on missed runs, and alone can be enabled"
   assert.ok(!linesOf("etcd-backup.service").includes("[Install]"));
 });
 
+test("no start rate limit can end the retries of a backup or the restarts of the recorder", () => {
+  for (const name of ["etcd-backup", "etcd-backup@", "etcd-backup-changes", "etcd-backup-changes@"]) {
+    assert.ok(linesOf(`${name}.service`).includes("StartLimitIntervalSec=0"), name);
+  }
+});
+
 test("systemd accepts the units", (t) => {
   if (!existsSync("/usr/bin/systemd-analyze"))
     return skipOutsideCi(t, "systemd-analyze is missing: apt-get install systemd");
