@@ -111,12 +111,13 @@ for (const kind of ["upstream", "appliance"] as const) {
 
     const session = await place.session();
     const unlucky = new Mutex(session, "lock");
-    const lost = unlucky.lock();
+    // The wait can fail before the calls below have returned.
+    const lost = assert.rejects(unlucky.lock(), SessionExpired);
     await queued(client, "lock/", 2);
     const revoke = LeaseRevokeRequest.create({ id: session.leaseId });
     await client.unary(LeaseRevoke, revoke, soon);
     await holder.unlock();
-    await assert.rejects(lost, SessionExpired);
+    await lost;
   });
 
   test(`an election at the server "${kind}"`, async (t) => {
