@@ -1,16 +1,16 @@
-import type { ClientDuplexStream, ClientReadableStream } from "@grpc/grpc-js";
 import { ClientError, Status } from "../light/index.ts";
 import { fromServiceError, isServiceError } from "./grpc-error.ts";
+import type { DuplexCall, ReadableCall } from "./stream-connection.ts";
 
 /** A call with many responses. */
 export class ResponseStream<Response> {
-  readonly #call: ClientReadableStream<Response>;
+  readonly #call: ReadableCall;
   readonly #endpoint: string;
   readonly #onEnd: (error?: ClientError) => void;
   #cancelled: { readonly reason: ClientError | undefined } | undefined;
 
   /** `onEnd` is called, perhaps more than once, when no further response will arrive. */
-  constructor(call: ClientReadableStream<Response>, endpoint: string, onEnd: (error?: ClientError) => void) {
+  constructor(call: ReadableCall, endpoint: string, onEnd: (error?: ClientError) => void) {
     this.#call = call;
     this.#endpoint = endpoint;
     this.#onEnd = onEnd;
@@ -41,6 +41,7 @@ export class ResponseStream<Response> {
   }
 
   #translated(error: unknown): ClientError | undefined {
+    if (error instanceof ClientError) return error;
     if (!isServiceError(error)) return undefined;
     // The library reports a reset by the other side in these words, and also some lost connections.
     if (error.details !== "Call cancelled") return fromServiceError(error, this.#endpoint);
@@ -51,9 +52,9 @@ export class ResponseStream<Response> {
 
 /** A call with many requests and many responses. */
 export class ClientStream<Request, Response> extends ResponseStream<Response> {
-  readonly #call: ClientDuplexStream<Request, Response>;
+  readonly #call: DuplexCall;
 
-  constructor(call: ClientDuplexStream<Request, Response>, endpoint: string, onEnd: (error?: ClientError) => void) {
+  constructor(call: DuplexCall, endpoint: string, onEnd: (error?: ClientError) => void) {
     super(call, endpoint, onEnd);
     this.#call = call;
   }

@@ -6,7 +6,6 @@ import {
   type CallOptions,
   type ClientDeps,
   ClientError,
-  type ClientOptions,
   closedError,
   findEndpointProxy,
   resolveClientSettings,
@@ -15,7 +14,8 @@ import {
 import type { ClientStream } from "./client-stream.ts";
 import { GrpcConnection } from "./grpc-connection.ts";
 import { LeaseRenewer } from "./lease/lease-renewer.ts";
-import { type StreamMethod, StreamOpener } from "./stream-opener.ts";
+import type { StreamClientOptions, StreamConnection, StreamMethod } from "./stream-connection.ts";
+import { StreamOpener } from "./stream-opener.ts";
 import type { WatchOptions } from "./watch/watch-options.ts";
 import { Watcher } from "./watch/watcher.ts";
 
@@ -37,8 +37,8 @@ interface KeepAliveOptions {
  */
 export class Client implements UnaryCaller {
   readonly endpoints: readonly string[];
-  readonly #deps: ClientDeps;
-  readonly #caller: Caller<GrpcConnection>;
+  readonly deps: ClientDeps;
+  readonly #caller: Caller<StreamConnection>;
   readonly #streams: StreamOpener;
   readonly #leases: LeaseRenewer;
   readonly #watcher: Watcher;
@@ -48,20 +48,20 @@ export class Client implements UnaryCaller {
   readonly #failoverWatcher: Watcher;
 
   /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
-  constructor(options: ClientOptions) {
+  constructor(options: StreamClientOptions) {
     const settings = resolveClientSettings(options);
     // An invalid proxy URL in the environment is reported now, not as a failure of every dial.
     for (const endpoint of settings.endpoints) findEndpointProxy(endpoint);
-    this.#deps = settings.deps;
-    this.#caller = new Caller(settings, GrpcConnection.dial);
+    this.deps = settings.deps;
+    this.#caller = new Caller(settings, options.dial ?? GrpcConnection.dial);
     this.endpoints = this.#caller.endpoints;
-    this.#streams = new StreamOpener(this.#caller, this.#deps);
+    this.#streams = new StreamOpener(this.#caller, this.deps);
     const leaderlessMax = this.endpoints.length - 1;
     this.#watcher = this.#makeWatcher({ requiresLeader: false, leaderlessMax });
     this.#leaderWatcher = this.#makeWatcher({ requiresLeader: true, leaderlessMax });
     this.#failoverWatcher = this.#makeWatcher({ requiresLeader: true });
     this.#leases = new LeaseRenewer({
-      deps: this.#deps,
+      deps: this.deps,
       openStream: (signal) => this.stream(LeaseKeepAlive, { signal }),
       abandonStream: (stream) => this.#streams.abandon(stream),
       isCuredByLogin: (error) => this.#caller.tokens.isCuredByLogin(error),
@@ -70,7 +70,7 @@ export class Client implements UnaryCaller {
 
   /** The client's monotonic clock. */
   monotonicMs(): MonotonicMs {
-    return this.#deps.monotonicMs();
+    return this.deps.monotonicMs();
   }
 
   /** @throws {ClientError} */
@@ -172,7 +172,7 @@ export class Client implements UnaryCaller {
 
   #makeWatcher({ leaderlessMax, requiresLeader }: { leaderlessMax?: number; requiresLeader: boolean }): Watcher {
     return new Watcher({
-      deps: this.#deps,
+      deps: this.deps,
       leaderlessMax,
       openStream: (signal) => this.stream(Watch, { signal, requiresLeader }),
       isCuredByLogin: (error) => this.#caller.tokens.isCuredByLogin(error),

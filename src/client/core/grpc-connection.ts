@@ -8,7 +8,6 @@ import {
 } from "@grpc/grpc-js";
 import {
   type ClientSettings,
-  type Connection,
   clientLimits,
   dialSession,
   type Endpoint,
@@ -20,11 +19,12 @@ import {
 import { type CallLimit, ClientError, notConnectedError } from "../policy/index.ts";
 import { fromServiceError } from "./grpc-error.ts";
 import { grpcTransport } from "./grpc-transport.ts";
+import type { DuplexCall, ReadableCall, StreamConnection, StreamMethod } from "./stream-connection.ts";
 
 const silenceCheckMs = 1_000;
 
 /** A connection over the gRPC library, for streams and unary calls. Its channel is closed instead of reconnected. */
-export class GrpcConnection implements Connection {
+export class GrpcConnection implements StreamConnection {
   readonly endpoint: string;
   readonly #channel: Channel;
   readonly #settings: ClientSettings;
@@ -76,7 +76,7 @@ export class GrpcConnection implements Connection {
   }
 
   /** @throws {ClientError} if the connection accepts no more calls */
-  get channel(): Channel {
+  get #openChannel(): Channel {
     if (!this.isOpen) throw notConnectedError(this.endpoint);
     return this.#channel;
   }
@@ -92,7 +92,7 @@ export class GrpcConnection implements Connection {
   send({ path, message, metadata }: UnaryRequest, limit: CallLimit): Promise<Buffer> {
     if (limit.error !== undefined) return Promise.reject(limit.error);
     return new Promise((resolve, reject) => {
-      const call = this.channel.makeUnaryRequest<Buffer, Buffer>(
+      const call = this.#openChannel.makeUnaryRequest<Buffer, Buffer>(
         path,
         (bytes) => bytes,
         (bytes) => bytes,
@@ -113,6 +113,29 @@ export class GrpcConnection implements Connection {
       const unsubscribe = limit.onEnd(fail);
       const untrack = this.track(fail);
     });
+  }
+
+  openBidi<Request, Response>(method: StreamMethod<Request, Response>, metadata: Metadata): DuplexCall {
+    return this.#openChannel.makeBidiStreamRequest<Request, Response>(
+      method.path,
+      (message) => method.request.encode(message),
+      (bytes) => method.response.decode(bytes),
+      grpcMetadata(metadata),
+    );
+  }
+
+  openResponses<Request, Response>(
+    method: StreamMethod<Request, Response>,
+    call: { readonly request: Request; readonly metadata: Metadata; readonly limit: CallLimit },
+  ): ReadableCall {
+    return this.#openChannel.makeServerStreamRequest<Request, Response>(
+      method.path,
+      (message) => method.request.encode(message),
+      (bytes) => method.response.decode(bytes),
+      call.request,
+      grpcMetadata(call.metadata),
+      callOptions(call.limit),
+    );
   }
 
   /**
@@ -168,13 +191,13 @@ function dialError({ text: endpoint }: Endpoint, reason: string): ClientError {
   return new ClientError({ code: status.UNAVAILABLE, message, endpoint, isUnsent: true });
 }
 
-export function grpcMetadata(metadata: Metadata): GrpcMetadata {
+function grpcMetadata(metadata: Metadata): GrpcMetadata {
   const into = new GrpcMetadata();
   for (const [name, value] of metadata) into.set(name, value);
   return into;
 }
 
-export function callOptions({ deadlineMs, deps }: CallLimit): { deadline?: number } {
+function callOptions({ deadlineMs, deps }: CallLimit): { deadline?: number } {
   if (!Number.isFinite(deadlineMs)) return {};
   return { deadline: Date.now() + Math.max(0, deadlineMs - deps.monotonicMs()) };
 }

@@ -5,5 +5,6 @@ export { Mutex } from "./concurrency/mutex.ts";
 export { defaultTtlSeconds, openSession, type Session } from "./concurrency/session.ts";
 export { SessionExpired } from "./concurrency/wait-for-turn.ts";
 export { NamespacedClient } from "./namespaced-client.ts";
+export type { StreamClientOptions } from "./stream-connection.ts";
 export { WatchCanceled } from "./watch/watch-failure.ts";
 export type { WatchOptions } from "./watch/watch-options.ts";

@@ -1,4 +1,4 @@
-import { type Codec, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
+import { type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import {
   type Caller,
   CallLimit,
@@ -12,19 +12,12 @@ import {
 } from "../light/index.ts";
 import type { ConnectionUse } from "../policy/index.ts";
 import { ClientStream, ResponseStream } from "./client-stream.ts";
-import { callOptions, type GrpcConnection, grpcMetadata } from "./grpc-connection.ts";
+import type { StreamConnection, StreamMethod } from "./stream-connection.ts";
 
 const { Check } = services["grpc.health.v1.Health"];
 
-/** The part of a method's description that a stream needs. */
-export interface StreamMethod<Request, Response> {
-  readonly path: string;
-  readonly request: Pick<Codec<Request>, "encode">;
-  readonly response: Pick<Codec<Response>, "decode">;
-}
-
 interface Reached {
-  readonly connection: GrpcConnection;
+  readonly connection: StreamConnection;
   readonly metadata: Metadata;
 }
 
@@ -35,10 +28,10 @@ interface Cancellable {
 /** Opens streams to the server that `Caller` selects, and tracks them so that closing the client cancels them. */
 export class StreamOpener {
   readonly #deps: ClientDeps;
-  readonly #caller: Caller<GrpcConnection>;
+  readonly #caller: Caller<StreamConnection>;
   readonly #streams = new Map<Cancellable, Reached & { release(): void }>();
 
-  constructor(caller: Caller<GrpcConnection>, deps: ClientDeps) {
+  constructor(caller: Caller<StreamConnection>, deps: ClientDeps) {
     this.#caller = caller;
     this.#deps = deps;
   }
@@ -141,12 +134,7 @@ export class StreamOpener {
     method: StreamMethod<Request, Response>,
     { connection, metadata }: Reached,
   ): ClientStream<Request, Response> {
-    const call = connection.channel.makeBidiStreamRequest<Request, Response>(
-      method.path,
-      (message) => method.request.encode(message),
-      (bytes) => method.response.decode(bytes),
-      grpcMetadata(metadata),
-    );
+    const call = connection.openBidi(method, metadata);
     const stream: ClientStream<Request, Response> = new ClientStream(call, connection.endpoint, (error) =>
       this.#onEnd(stream, error),
     );
@@ -160,14 +148,7 @@ export class StreamOpener {
   ): ResponseStream<Response> {
     const { connection, metadata } = call.reached;
     const stream: ResponseStream<Response> = new ResponseStream(
-      connection.channel.makeServerStreamRequest<Request, Response>(
-        method.path,
-        (message) => method.request.encode(message),
-        (bytes) => method.response.decode(bytes),
-        call.request,
-        grpcMetadata(metadata),
-        callOptions(call.limit),
-      ),
+      connection.openResponses(method, { ...call, metadata }),
       connection.endpoint,
       (error) => this.#onEnd(stream, error),
     );

@@ -1,10 +1,13 @@
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
-import type { Client as ClusterClient } from "../core/index.ts";
-import { isRepeatable } from "../light/index.ts";
+import type { Client as ClusterClient, StreamClientOptions } from "../core/index.ts";
+import { backoffMs, CallLimit, isRepeatable } from "../policy/index.ts";
 import { callOptionNames, warnOfUnknown } from "./check-options.ts";
 import { libraryLimits } from "./limits.ts";
 import { publicError } from "./translate-error.ts";
 import type { CallOptions } from "./types.ts";
+
+/** Gives the client with these options another clock and transport. This is for simulations, and is not public. */
+export const injectedDeps: WeakMap<object, Pick<StreamClientOptions, "deps" | "dial">> = new WeakMap();
 
 /** The abort signal and timeout of one call, with the client's default applied. */
 interface Limit {
@@ -44,6 +47,12 @@ export class Calls {
       failsOnStall: timeoutMs === undefined,
       outlastsOutages: timeoutMs === Number.POSITIVE_INFINITY,
     };
+  }
+
+  /** Pauses after this many failures in a row. @throws {ClientError} if the signal aborts */
+  async backOff(failures: number, signal: AbortSignal): Promise<void> {
+    const limit = new CallLimit(this.cluster.deps, { signal });
+    await limit.pause(backoffMs(failures, limit.deps.fraction())).finally(() => limit.release());
   }
 
   /** Runs a call on the underlying client. @throws {EtcdError} */

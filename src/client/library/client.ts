@@ -4,7 +4,7 @@ import { Client as ClusterClient, NamespacedClient } from "../core/index.ts";
 import type { ClientOptions as ClusterOptions } from "../light/index.ts";
 import type { Auth, ClusterLeases, Maintenance, Members, Roles, Users } from "./admin-types.ts";
 import { formatLeaseId, parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
-import { Calls } from "./calls.ts";
+import { Calls, injectedDeps } from "./calls.ts";
 import { warnOfUnknown } from "./check-options.ts";
 import type { ClientOptions } from "./client-options.ts";
 import { NamedElection } from "./election.ts";
@@ -204,7 +204,7 @@ function toClusterOptions(options: ClientOptions): ClusterOptions {
     );
   }
   if (credentials !== undefined) warnOfUnknown(credentials, ["user", "password"], "credentials");
-  return { endpoints, credentials, tls, probesMembers: true };
+  return { endpoints, credentials, tls, probesMembers: true, ...injectedDeps.get(options) };
 }
 
 const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];

@@ -1,7 +1,6 @@
 // Keeps a key in the cluster. Each round writes it with a new lease, and lasts until the lease is lost or the key is
 // deleted. A key that another process overwrites is left alone, so that an old and a new instance do not fight over it.
-import { setTimeout as pause } from "node:timers/promises";
-import { backoffMs, policyLimits } from "../policy/index.ts";
+import { policyLimits } from "../policy/index.ts";
 import { abortWith, untilAborted } from "./abort-with.ts";
 import type { Calls } from "./calls.ts";
 import { callOptionNames, warnOfUnknown } from "./check-options.ts";
@@ -31,12 +30,12 @@ export async function register(entry: Entry, options: RegisterOptions): Promise<
   abortWith(stop, entry.closing);
   const timeOut = (): void =>
     stop.abort(new EtcdError(`the key was not registered within ${timeoutMs} ms`, { code: "TIMEOUT", retry: "safe" }));
-  const timer = Number.isFinite(timeoutMs) ? setTimeout(timeOut, timeoutMs) : undefined;
+  const timer = Number.isFinite(timeoutMs) ? entry.calls.cluster.deps.after(timeoutMs, timeOut) : undefined;
   let running: Promise<void>;
   const written = new Promise<void>((onWritten) => {
     running = runRounds(entry, { ...options, signal: stop.signal, onWritten }).catch((error) => stop.abort(error));
   });
-  await untilAborted(written, stop.signal).finally(() => clearTimeout(timer));
+  await untilAborted(written, stop.signal).finally(() => timer?.cancel());
   const close = (): Promise<void> => {
     stop.abort();
     return running;
@@ -67,7 +66,7 @@ async function runRounds(entry: Entry, options: RoundOptions): Promise<void> {
       queueMicrotask(() => onLost?.(reason));
     }
     if (entry.calls.cluster.monotonicMs() - beganMs >= policyLimits.backoffMsMax) failures = 1;
-    await pause(backoffMs(failures, Math.random()), undefined, { signal });
+    await entry.calls.backOff(failures, signal);
   }
 }
 

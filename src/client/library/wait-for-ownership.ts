@@ -1,6 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { SessionExpired } from "../core/index.ts";
-import { backoffMs } from "../policy/index.ts";
 import { abortWith, untilAborted } from "./abort-with.ts";
 import type { Calls } from "./calls.ts";
 import { callOptionNames, warnOfUnknown } from "./check-options.ts";
@@ -42,16 +40,16 @@ export async function waitForOwnership(queue: Queue, options: LockOptions): Prom
   const waiting = new AbortController();
   abortWith(waiting, signal);
   const timer = Number.isFinite(timeoutMs)
-    ? setTimeout(() => waiting.abort(timeoutError(queue.what, timeoutMs)), timeoutMs)
+    ? queue.calls.cluster.deps.after(timeoutMs, () => waiting.abort(timeoutError(queue.what, timeoutMs)))
     : undefined;
   try {
     for (let failures = 1; ; failures++) {
       const outcome = await tryOnce(queue, ttlSeconds, waiting.signal);
       if (outcome !== "again") return outcome;
-      await pause(backoffMs(failures, Math.random()), undefined, { signal: waiting.signal }).catch(() => {});
+      await queue.calls.backOff(failures, waiting.signal).catch(() => {});
     }
   } finally {
-    clearTimeout(timer);
+    timer?.cancel();
     waiting.abort();
   }
 }

@@ -56,6 +56,8 @@ export interface ProxyOptions {
 /** The proxy's network and storage dependencies. */
 export interface ProxyDeps {
   readonly budget: MemoryBudget;
+  /** @default Math.random */
+  readonly fraction?: () => number;
   /**
    * Reserves a file descriptor from the clients' quota.
    * @returns a function that releases it, or undefined if none is left
@@ -102,7 +104,7 @@ export class ClusterProxy {
       ...options,
       ...deps,
       http2Limits,
-      fraction: Math.random,
+      fraction: deps.fraction ?? Math.random,
       hidesCertificate: true,
       via: headers.via(undefined),
     };

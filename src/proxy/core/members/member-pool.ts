@@ -46,6 +46,7 @@ interface LinkRequest {
 /** Chooses among the members. */
 export class MemberPool {
   readonly clock: Clock;
+  readonly fraction: () => number;
   /** Called when a member that serves streams reports a compaction. */
   readonly compactionListeners = new Set<() => void>();
   readonly #options: PoolOptions;
@@ -62,6 +63,7 @@ export class MemberPool {
   constructor(options: PoolOptions) {
     this.#options = options;
     this.clock = options.clock;
+    this.fraction = options.fraction;
   }
 
   get upstreams(): readonly Upstream[] {

@@ -233,7 +233,7 @@ class ClientWatches implements WatcherClient {
     const run = (): void => void acquire().catch((error: unknown) => this.#call.fail(error));
     if (this.#failures <= 1) run();
     else {
-      const timer = pool.clock.after(backoffMs(this.#failures - 1, Math.random()), run);
+      const timer = pool.clock.after(backoffMs(this.#failures - 1, pool.fraction()), run);
       opening.cancel = () => timer.cancel();
     }
   }

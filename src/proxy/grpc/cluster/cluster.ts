@@ -33,6 +33,7 @@ import {
   type MemberRequest,
   memberHttp2Limits,
   streamLimits,
+  type UpstreamDeps,
   upstreamLimits,
 } from "../../core/index.ts";
 import { proxyLimits } from "../limits.ts";
@@ -52,6 +53,8 @@ interface ClusterDeps {
   readonly readTimeoutMs?: number;
   /** The size of the clients' memory budget. */
   readonly budgetBytes?: number;
+  /** Replaces the network and the randomness, for simulations. */
+  readonly injected?: Pick<UpstreamDeps, "dial" | "fraction" | "via" | "onInternalError">;
 }
 
 export interface ForwardOptions extends Pick<CallOptions, "metadata" | "timeoutMs"> {
@@ -101,6 +104,7 @@ export class Cluster {
         });
         return socket.setKeepAlive(true, proxyLimits.keepAliveMs);
       },
+      ...deps.injected,
     });
     this.pool.use(this.endpoints.map((endpoint) => [endpoint]));
   }
