@@ -6,21 +6,22 @@ import { parentPort, Worker, workerData } from "node:worker_threads";
 import { describeFailure } from "./cluster/report.ts";
 import { type RunReport, SimulatedCluster } from "./cluster/simulated-cluster.ts";
 import { DisasterRun } from "./disaster/disaster-run.ts";
+import { ProxyRun } from "./proxies/proxy-run.ts";
 
 const minutes = 0.5;
 
 /** Simulates a cluster with each seed. @throws {AssertionError} At the first that fails a check. */
 export async function passingRuns(
   seeds: readonly number[],
-  { damagesData = false, isDisaster = false } = {},
+  { damagesData = false, isDisaster = false, hasProxies = false } = {},
 ): Promise<RunReport[]> {
-  const worker = new Worker(import.meta.filename, { workerData: { seeds, damagesData, isDisaster } });
+  const worker = new Worker(import.meta.filename, { workerData: { seeds, damagesData, isDisaster, hasProxies } });
   const [reports] = await once(worker, "message");
   return reports;
 }
 
 if (parentPort !== null) {
-  const Simulation = workerData.isDisaster ? DisasterRun : SimulatedCluster;
+  const Simulation = workerData.hasProxies ? ProxyRun : workerData.isDisaster ? DisasterRun : SimulatedCluster;
   const reports: RunReport[] = [];
   for (const seed of workerData.seeds as number[]) {
     const report = await new Simulation({ seed, minutes, damagesData: workerData.damagesData }).run();

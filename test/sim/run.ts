@@ -1,10 +1,11 @@
-// `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--damage | --disaster] [--trace]`: clusters in
-// simulated time, one for each seed from the given one on. The same seed repeats a run exactly. Exit 1 with the seed,
-// the failed check and the end of the trace.
+// `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--damage | --disaster | --proxies] [--trace]`:
+// clusters in simulated time, one for each seed from the given one on. The same seed repeats a run exactly. Exit 1 with
+// the seed, the failed check and the end of the trace.
 import { parseArgs } from "node:util";
 import { describeFailure, summary } from "./cluster/report.ts";
 import { SimulatedCluster } from "./cluster/simulated-cluster.ts";
 import { DisasterRun } from "./disaster/disaster-run.ts";
+import { ProxyRun } from "./proxies/proxy-run.ts";
 
 const { values } = parseArgs({
   options: {
@@ -13,6 +14,7 @@ const { values } = parseArgs({
     runs: { type: "string", default: "1" },
     damage: { type: "boolean", default: false },
     disaster: { type: "boolean", default: false },
+    proxies: { type: "boolean", default: false },
     trace: { type: "boolean", default: false },
     "until-failure": { type: "boolean", default: false },
   },
@@ -22,7 +24,7 @@ const reports = [];
 for (let run = 0; run < Number(values.runs); run++) {
   const seed = firstSeed + run;
   const print = values.trace ? { print: (line: string) => console.log(line) } : {};
-  const Simulation = values.disaster ? DisasterRun : SimulatedCluster;
+  const Simulation = values.proxies ? ProxyRun : values.disaster ? DisasterRun : SimulatedCluster;
   const cluster = new Simulation({ seed, minutes: Number(values.minutes), damagesData: values.damage, ...print });
   const report = await cluster.run();
   reports.push(report);

@@ -98,21 +98,21 @@ export class Nemesis {
   partition(): void {
     const { machines, random } = this.#deps;
     const side = pickSome(random, machines, 1 + random.below(machines.length - 1));
-    this.#separate(side, { bothWays: true });
+    this.separate(side, { bothWays: true });
     this.#note("partition", side);
   }
 
   isolateLeader(): void {
     const leader = this.#leader();
     if (leader === undefined) return;
-    this.#separate([leader], { bothWays: true });
+    this.separate([leader], { bothWays: true });
     this.#note("leader cut off", [leader]);
   }
 
   cutOneWay(): void {
     const { machines, random } = this.#deps;
     const side = pickSome(random, machines, 1 + random.below(machines.length - 1));
-    this.#separate(side, { bothWays: false });
+    this.separate(side, { bothWays: false });
     this.#note("one-way partition", side);
   }
 
@@ -263,7 +263,7 @@ export class Nemesis {
     state.acknowledgements = -1;
     const leader = machines.filter(({ id }) => id === from);
     network.setConditions(healthyLink);
-    this.#separate(leader, { bothWays: true });
+    this.separate(leader, { bothWays: true });
     this.#note("replicating leader cut off", leader);
   }
 
@@ -279,7 +279,7 @@ export class Nemesis {
     const [behind, ahead] = pickSome(random, others, 2);
     if (behind === undefined || ahead === undefined) return;
     network.setConditions(healthyLink);
-    this.#separate([behind], { bothWays: true });
+    this.separate([behind], { bothWays: true });
     leader.disks.setConditions({ ...healthyDisk, syncMs: [20, 500] });
     this.#note("leader with a slow disk and one follower", [leader, ahead]);
     loop.after(between(random, [30, 600]), () => {
@@ -288,7 +288,7 @@ export class Nemesis {
       leader.crash("machine");
       loop.after(between(random, [20, 300]), () => leader.switchOn());
       network.setConditions(healthyLink);
-      this.#separate([ahead], { bothWays: true });
+      this.separate([ahead], { bothWays: true });
       this.#note("leader crashes, its follower is cut off", [leader, ahead]);
     });
   }
@@ -345,7 +345,7 @@ export class Nemesis {
     const { machines, random, loop, network } = this.#deps;
     network.setConditions({ ...healthyLink, delayMs: [0.1, between(random, [1, 20])] });
     if (chance(random, cutPerMille)) {
-      this.#separate([leader], { bothWays: chance(random, 700) });
+      this.separate([leader], { bothWays: chance(random, 700) });
       this.#note("new leader cut off", [leader]);
       return;
     }
@@ -354,7 +354,7 @@ export class Nemesis {
     loop.after(between(random, [20, 500]), () => leader.switchOn());
     const others = machines.filter((machine) => machine !== leader);
     const away = pick(random, others);
-    if (chance(random, 700)) this.#separate([away], { bothWays: true });
+    if (chance(random, 700)) this.separate([away], { bothWays: true });
     this.#note("new leader crashes", [leader, away]);
   }
 
@@ -372,7 +372,7 @@ export class Nemesis {
     loop.after(between(random, chance(random, 700) ? [50, 2_000] : [2_000, 15_000]), () => machine.switchOn());
   }
 
-  #separate(side: readonly Machine[], { bothWays }: { readonly bothWays: boolean }): void {
+  separate(side: readonly Machine[], { bothWays }: { readonly bothWays: boolean }): void {
     const { machines, network } = this.#deps;
     const cut = { ...network.conditions, isCut: true };
     const others = machines.filter((machine) => !side.includes(machine));

@@ -10,6 +10,7 @@ export class Incarnation {
   readonly #loop: VirtualLoop;
   #isOver = false;
   #heldUntilMs = 0;
+  #timerCount = 0;
 
   constructor(loop: VirtualLoop) {
     this.#loop = loop;
@@ -23,6 +24,11 @@ export class Incarnation {
     return this.#loop.nowMs < this.#heldUntilMs;
   }
 
+  /** The timers that have neither fired nor been cancelled. */
+  get timerCount(): number {
+    return this.#timerCount;
+  }
+
   end(): void {
     this.#isOver = true;
   }
@@ -33,14 +39,24 @@ export class Incarnation {
   }
 
   after(delayMs: number, run: () => void): Timer {
-    let timer: Timer;
+    let timer: Timer | undefined;
+    const cancel = (): void => {
+      if (timer === undefined) return;
+      timer.cancel();
+      timer = undefined;
+      this.#timerCount--;
+    };
     const fire = (): void => {
       if (this.#isOver) return;
       if (this.isHeld) timer = this.#loop.after(this.#heldUntilMs - this.#loop.nowMs, fire);
-      else run();
+      else {
+        cancel();
+        run();
+      }
     };
     timer = this.#loop.after(delayMs, fire);
-    return { cancel: () => timer.cancel() };
+    this.#timerCount++;
+    return { cancel };
   }
 
   /** Never resolves once the incarnation has ended. */

@@ -36,6 +36,7 @@ export interface MachineDeps {
   readonly trace: Trace;
   /** Members check and repair their data. */
   readonly repairsData: boolean;
+  readonly tokenTtlMs?: number;
   findMachine(peerUrl: string): Machine | undefined;
   /** Per mille of snapshot chunks that break its connection. */
   snapshotCutPerMille(): number;
@@ -57,6 +58,7 @@ export interface Running {
   readonly incarnation: Incarnation;
   readonly member: Member;
   readonly clock: MachineClock;
+  readonly metrics: Metrics;
   /** It has replayed its own log and is published to the cluster. */
   isReady(): boolean;
   stop(): Promise<void>;
@@ -258,7 +260,7 @@ export class Machine {
         metrics,
         ...(repair && { repair }),
         sha1: (bytes) => createHash("sha1").update(bytes).digest(),
-        credentials: plainCredentials,
+        credentials: { ...plainCredentials, tokenTtlMs: this.#deps.tokenTtlMs ?? plainCredentials.tokenTtlMs },
         connect: ({ memberId: id }, handler) => {
           this.#id = id;
           const transport = new SimulatedTransport({
@@ -289,7 +291,7 @@ export class Machine {
     if (incarnation.isOver) return;
     const { member } = running;
     let isReady = false;
-    const state = { incarnation, member, clock, isReady: () => isReady, stop: () => running.stop() };
+    const state = { incarnation, member, clock, metrics, isReady: () => isReady, stop: () => running.stop() };
     this.#state = { kind: "running", ...state };
     this.#hasRun = true;
     trace.add(`${this.name} runs`);
@@ -377,6 +379,6 @@ const restartMs = 1_000;
 /** A member that does not stop within this time is killed. */
 const stopMsMax = 30_000;
 
-function inLine(fields: LogFields): string {
+export function inLine(fields: LogFields): string {
   return JSON.stringify(fields, (_, value) => (typeof value === "bigint" ? value.toString(16) : value));
 }

@@ -1,0 +1,241 @@
+import { type ClientError, type Metadata, Status } from "../../../src/client/light/index.ts";
+import { etcdErrors } from "../../../src/platform/base/index.ts";
+import { streamLimits } from "../../../src/proxy/core/index.ts";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import type { Accounts, Login } from "./accounts.ts";
+import type { RawCall, SimulatedConnection } from "./connection.ts";
+import type { Members } from "./members.ts";
+import { progressNotifyMs } from "./plan.ts";
+import type { Route } from "./route.ts";
+import { listEvents, type ModelWatcher, WatchModel } from "./watch-model.ts";
+import type { World } from "./world.ts";
+
+const { Watch } = services["etcdserverpb.Watch"];
+const { WatchCancelRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } = etcdserverpb;
+type Response = etcdserverpb.WatchResponse;
+
+export interface WatchContext {
+  readonly route: Route;
+  readonly members: Members;
+  readonly accounts: Accounts;
+}
+
+interface StreamOptions extends WatchContext {
+  readonly name: string;
+  readonly login: Login;
+  readonly requiresLeader?: boolean;
+}
+
+/** A watch stream that checks whether its responses come in time, and whether each rejection or end has a cause. */
+export class CheckedStream {
+  readonly model: WatchModel;
+  readonly creating: { request: etcdserverpb.WatchCreateRequest; mustBeRejected: boolean; sentMs: number }[] = [];
+  isOpen = true;
+  readonly #world: World;
+  readonly #options: StreamOptions;
+  readonly #call: RawCall<etcdserverpb.WatchRequest>;
+  /** The watchers whose last response was too large for a proxy to read its revisions. */
+  readonly #afterLarge = new Set<bigint>();
+  /** Since when a watcher has had events outstanding. */
+  readonly #dueSinceMs = new WeakMap<ModelWatcher, number>();
+  #progressDueMs = Infinity;
+  /** When the client first stopped reading, and since when it has been reading again. */
+  #firstPauseMs = Infinity;
+  #readingSinceMs = 0;
+  #hasResponse = false;
+
+  constructor(connection: SimulatedConnection, options: StreamOptions) {
+    const { route, members, name, login, requiresLeader } = options;
+    const leader: Metadata = requiresLeader ? [["hasleader", "true"]] : [];
+    this.#world = route.world;
+    this.#options = options;
+    this.model = new WatchModel(route.world, members, name);
+    this.#call = connection.call(Watch, [...login.metadata, ...leader], {
+      onResponse: (response, bytes) => this.#onResponse(response, bytes),
+      onEnd: (error, { isInsideMessage }) => this.isOpen && this.#onEnd(error!, isInsideMessage),
+    });
+  }
+
+  create(fields: Partial<etcdserverpb.WatchCreateRequest>): void {
+    const { accounts, login } = this.#options;
+    const request = WatchCreateRequest.create(fields);
+    this.creating.push({ request, mustBeRejected: accounts.mustBeRejected(login), sentMs: this.#nowMs });
+    this.#log(`creates ${request.key} from ${request.startRevision}`);
+    this.#call.send(WatchRequest.create({ createRequest: request }));
+  }
+
+  cancel(watchId: bigint): void {
+    const watcher = this.model.watchers.get(watchId);
+    if (watcher === undefined || watcher.canceledMs !== undefined) return;
+    watcher.canceledMs = this.#nowMs;
+    this.#log(`cancels ${watchId}`);
+    this.#call.send(WatchRequest.create({ cancelRequest: WatchCancelRequest.create({ watchId }) }));
+  }
+
+  requestProgress(): void {
+    this.#progressDueMs = Math.min(this.#progressDueMs, this.#nowMs);
+    this.#log("requests progress");
+    this.#call.send(WatchRequest.create({ progressRequest: WatchProgressRequest.create() }));
+  }
+
+  setPaused(isPaused: boolean): void {
+    if (isPaused) this.#firstPauseMs = Math.min(this.#firstPauseMs, this.#nowMs);
+    this.#readingSinceMs = isPaused ? Infinity : Math.min(this.#readingSinceMs, this.#nowMs);
+    this.#call.setPaused(isPaused);
+  }
+
+  /** Without `cancels`, the caller closes the connection. */
+  close({ cancels }: { readonly cancels: boolean }): void {
+    this.isOpen = false;
+    if (cancels) this.#call.cancel();
+  }
+
+  /** Call this often. A stream without a proxy stays at its member, so it may be late if that has failed. */
+  checkDelays(): void {
+    const world = this.#world;
+    const { route, members, name, accounts, login } = this.#options;
+    const isLinkFull = world.has("large values") && world.plan.faults.includes("slow link");
+    if ((route.name === "direct" || isLinkFull) && world.had(["member"])) return;
+    const check = (what: string, dueMs = Infinity): void =>
+      world.check(
+        !world.isOverdue(Math.max(dueMs, this.#readingSinceMs)),
+        "service within 5 s",
+        `${name} waits for ${what}`,
+      );
+    // Once a token is invalid, a proxy cannot replace another client's watch that holds back progress.
+    const hasProgress = !accounts.mayBeRejected(login) || route.name === "direct";
+    for (const [id, watcher] of this.model.watchers) {
+      const { request, canceledMs, history } = watcher;
+      // A member reports no progress until it has reached the start of a watch.
+      if (request.startRevision > members.revision) {
+        watcher.servedMs = this.#nowMs;
+        if (this.#progressDueMs < Infinity) this.#progressDueMs = this.#nowMs;
+      }
+      const isStale = history !== [...members.histories.values()].at(-1);
+      const isDue = isStale || listEvents(watcher, members.revision).length > 0;
+      if (isDue) check(`the events of watch ${id}`, this.#dueSinceMs.getOrInsert(watcher, this.#nowMs));
+      check(`the cancellation of watch ${id}`, canceledMs);
+      if (request.progressNotify && hasProgress) {
+        check(
+          `a notification for watch ${id}`,
+          Math.max(watcher.servedMs, world.healthySinceMs) + 2 * progressNotifyMs,
+        );
+      }
+    }
+    check("a confirmation", this.creating[0]?.sentMs);
+    if (hasProgress) check("progress", this.#progressDueMs);
+  }
+
+  get #nowMs(): number {
+    return this.#world.loop.nowMs;
+  }
+
+  #onResponse(response: Response, bytes: number): void {
+    const { watchId, header, created, canceled, fragment, events, cancelReason, compactRevision } = response;
+    const kind = `${created ? "created " : ""}${canceled ? `canceled ${cancelReason || compactRevision} ` : ""}${fragment ? "fragment " : ""}`;
+    this.#log(`gets ${kind}${watchId} at ${header?.revision} with ${events.length} events`);
+    const watcher = this.model.watchers.get(watchId);
+    this.#hasResponse = true;
+    this.model.checkOrder(response);
+    if (bytes > streamLimits.watchResponseBytesMax) this.#afterLarge.add(watchId);
+    else this.#afterLarge.delete(watchId);
+    if (created) this.#onCreated(response);
+    else if (watchId === -1n) {
+      this.#countFailover("a progress request", this.#progressDueMs);
+      this.#progressDueMs = Infinity;
+      this.model.onProgress(header!);
+    } else if (watcher === undefined) this.#check(canceled, "responses are for open watches", `${watchId}`);
+    else if (canceled) this.#onCanceled(watcher, response);
+    else {
+      watcher.servedMs = this.#nowMs;
+      this.#dueSinceMs.delete(watcher);
+      if (events.length > 0) this.model.onEvents(watcher, response);
+      else this.model.onProgress(header!, watcher);
+    }
+  }
+
+  #onCreated(response: Response): void {
+    const { accounts, login } = this.#options;
+    const { request, mustBeRejected, sentMs } = this.creating.shift()!;
+    const { canceled, cancelReason } = response;
+    this.#countFailover("a creation", sentMs);
+    if (canceled) {
+      const isDuplicate = request.watchId !== 0n && cancelReason === etcdErrors.WatcherDuplicateId.message;
+      // A member that lags may not know the token yet.
+      const mayLag = this.#world.has("users") && this.#world.had(["slowness", "member"], login.atMs);
+      this.#check(isDuplicate || mayLag || accounts.mayBeRejected(login), "a valid watch is accepted", cancelReason);
+      if (mustBeRejected && login.user === "revoked") this.#count("watch rejected after a revocation");
+    } else {
+      this.#check(!mustBeRejected, "a client gets only what its identity may", `user "${login.user}" has a watch`);
+      this.model.onCreated(request, response);
+    }
+  }
+
+  #onCanceled(watcher: ModelWatcher, { watchId, compactRevision, cancelReason }: Response): void {
+    const world = this.#world;
+    const { request, nextRevision, canceledMs, history } = watcher;
+    this.model.watchers.delete(watchId);
+    this.model.fragments.length = 0;
+    if (compactRevision === 0) {
+      this.#check(canceledMs !== undefined, "only its client cancels a watch", `${watchId}: ${cancelReason}`);
+      this.#countFailover("a cancellation", canceledMs!);
+    } else if (this.#options.members.histories.size > 1) {
+      if (history !== [...this.#options.members.histories.values()].at(-1)) this.#count("watch ended by a restore");
+    } else {
+      const isSlow =
+        world.has("large values") || world.had(["slowness", "member", "outage"]) || this.#firstPauseMs < Infinity;
+      const isCompacted = compactRevision >= nextRevision && (isSlow || request.startRevision > 0n);
+      this.#options.route.checkSurvival(
+        isCompacted,
+        `${this.#options.name}: watch ${watchId} at ${nextRevision} is compacted`,
+      );
+      this.#count("watch compacted");
+    }
+  }
+
+  /** docs/reference/proxies.md lists the cases in which a proxy ends a stream. */
+  #onEnd(error: ClientError, isInsideMessage: boolean): void {
+    const world = this.#world;
+    const { route, accounts, login, name } = this.#options;
+    this.isOpen = false;
+    this.#log(`ends: ${error.message}`);
+    // A slow reader learns of the end late.
+    const sinceMs = Math.min(this.#nowMs, this.#firstPauseMs);
+    if (world.had(["outage"], sinceMs) || route.isLeaderLoss(error, this.#hasResponse, sinceMs)) return;
+    const hasFailure = world.had(["member"], sinceMs);
+    // A member resets a stream if a compaction overtakes the large response that it is sending.
+    if (route.name === "direct" && (hasFailure || world.has("large values"))) return;
+    this.#check(error.code === Status.unavailable, "a stream ends with Unavailable", error.message);
+    const isInsideFragments = this.model.fragments.length > 0;
+    const mayMove =
+      hasFailure || (world.has("large values") && (world.has("small budget") || this.#firstPauseMs < Infinity));
+    if (hasFailure && isInsideFragments) this.#count("failover inside a fragmented response");
+    else if (hasFailure && (isInsideMessage || this.#afterLarge.size > 0))
+      this.#count("failover inside a large response");
+    else if (
+      mayMove &&
+      (accounts.mayBeRejected(login) || (login.user === "limited" && world.has("large values", "small budget")))
+    ) {
+      this.#count("moved watch rejected");
+    } else route.checkSurvival(false, `${name} ends: ${error.message}`);
+  }
+
+  /** A response that a member's failure has delayed, but that arrives during it, comes from another member. */
+  #countFailover(what: string, sentMs: number): void {
+    const isDelayed = this.#nowMs - Math.max(sentMs, this.#readingSinceMs) > 1_000;
+    if (isDelayed && this.#options.members.faulty?.running?.incarnation.isHeld)
+      this.#count(`failover with ${what} pending`);
+  }
+
+  #count(state: string): void {
+    if (this.#options.route.name !== "direct") this.#world.count(state);
+  }
+
+  #check(holds: boolean, rule: string, detail: string): void {
+    this.#world.check(holds, rule, `${this.#options.name}: ${detail}`);
+  }
+
+  #log(line: string): void {
+    this.#world.trace.add(`${this.#options.name} ${line}`);
+  }
+}
