@@ -26,6 +26,10 @@ export const upstreamLimits = {
   behindEntriesMax: 5_000,
   /** Streams leave a member that has been unhealthy for this long. An election is usually over sooner. */
   unhealthyMs: 3_000,
+  /** An election is usually over within this time. */
+  electionMs: 3_000,
+  /** Watches return to the preferred member once it has been healthy for this long. */
+  returnMs: 30_000,
   /** A member is near if its round trip is at most twice the shortest one plus this time. */
   nearMs: 10,
   /** New clients go to the next member once the preferred one has this many streams more. */
@@ -42,11 +46,11 @@ export const streamLimits = {
   lightClientBytesMax: 256 * kib,
   /** The memory overhead of a call to a member, of a watch stream and of a watcher, excluding their messages. */
   callBytes: 4 * kib,
-  watchStreamBytes: 7 * kib,
+  watchStreamBytes: 9 * kib,
   watcherBytes: 1_000,
   /** Larger responses wait for memory before they are read, or pass in pieces. */
   smallResponseBytes: 16 * kib,
-  /** A larger watch response passes in pieces, and is not shared. */
+  /** A larger watch response passes in pieces, unless it is shared. */
   watchResponseBytesMax: 1 * mib,
   /** As at a member. */
   watchersPerStreamMax: 100_000,
@@ -57,11 +61,25 @@ export const streamLimits = {
   pendingRenewalsMin: 16,
   /** The interval at which the positions of quiet watchers are updated, so that they stay ahead of compaction. */
   progressMs: 30_000,
-  /** How often a progress request is repeated because events have overtaken it, before its stream stops sharing. */
-  progressRetriesMax: 3,
-  /** After shared watches have failed, those of the same identity are not shared for this long. */
-  sharingPauseMs: 30_000,
+  /** The pause before a progress request is repeated. */
+  progressRetryMs: 250,
+  /** Limits for a stream that several clients share. A member would end it for a request that is too large. */
+  sharedWatchesMax: 10_000,
+  sharedRequestBytesMax: 64 * kib,
+  /** A client's stream is not shared if it has more watches than this that no other stream has. */
+  movedWatchesMax: 100,
+  /** The time limit of a move to another stream. Until it ends, a member counts the watches twice. */
+  moveMs: 2_000,
+  /** The pauses after a move has failed, after a member has rejected it, and after a client has had to stop sharing. */
+  movePauseMs: 5_000,
+  rejectedMovePauseMs: 300_000,
+  separationMs: 30_000,
 } as const;
+
+/** The limit for a watch response that is buffered for several watchers, and for the backlog of a client that shares. */
+export function watchBufferBytes(budgetBytes: number): number {
+  return Math.min(16 * mib, budgetBytes / 16);
+}
 
 /** The connection window exceeds the sum of the stream windows, so that a client that does not read blocks no other. */
 export function memberHttp2Limits(budgetBytes: number): Http2Limits {

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { assert, freeBuffer, type MemoryBudget, type TurnWeight } from "../../platform/base/index.ts";
+import { assert, EtcdError, freeBuffer, type MemoryBudget, type TurnWeight } from "../../platform/base/index.ts";
 import type { ErrorCode } from "./error-code.ts";
 import {
   addEndStream,
@@ -426,7 +426,11 @@ export class Sender {
     try {
       bytes = queued.source.pull(maxBytes);
     } catch (error) {
-      this.#host.onStreamError(stream, error);
+      const { failureTrailers } = queued.source;
+      if (failureTrailers !== undefined && error instanceof EtcdError) {
+        this.forget(stream);
+        this.finish(stream, failureTrailers);
+      } else this.#host.onStreamError(stream, error);
       return false;
     }
     if (bytes === undefined || stream.isClosed) return false;

@@ -43,6 +43,8 @@ export interface PullSource {
    * cannot be delivered. Any exception other than an `EtcdError` is also reported as a bug.
    */
   pull(maxBytes: number): Buffer | undefined;
+  /** If this is set, an `EtcdError` from `pull` ends the incomplete body with these trailers instead of a reset. */
+  readonly failureTrailers?: OutgoingHeaders;
   /** A buffer that the last pull has used up and that nothing else refers to. It may be freed once it is written. */
   readonly spent?: Buffer | undefined;
   /** Called before the first pull with the stream's `wake`, for a source that may have to wait for its data. */

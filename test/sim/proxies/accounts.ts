@@ -28,10 +28,10 @@ export class Accounts {
   async create(): Promise<void> {
     const { users, roles, auth } = this.#admin.library;
     await roles.add("reader");
-    await roles.grant("reader", { prefix: "" }, "read");
+    await roles.grant("reader", { access: "read", target: { prefix: "" } });
     for (const user of ["root", "reader", "limited", "revoked", "stranger"]) {
-      await users.add(user, password);
-      if (user !== "stranger") await users.grant(user, user === "root" ? "root" : "reader");
+      await users.add(user, { password });
+      if (user !== "stranger") await users.grantRole(user, user === "root" ? "root" : "reader");
     }
     await auth.enable();
   }
@@ -40,7 +40,10 @@ export class Accounts {
   async revoke(isAppliedEverywhere: () => boolean): Promise<void> {
     const { library, world } = this.#admin;
     this.#revocation.fromMs = world.loop.nowMs;
-    const isDone = await library.users.revoke("revoked", "reader").then(() => true, () => false);
+    const isDone = await library.users.revokeRole("revoked", "reader").then(
+      () => true,
+      () => false,
+    );
     if (!isDone) return;
     await world.until(isAppliedEverywhere);
     this.#revocation.untilMs = world.loop.nowMs;

@@ -28,6 +28,10 @@ export const prefixBytes = 5;
 const headBytes = 256;
 
 export const lostText = "etcdproxy: the connection to the member was lost";
+const lostTrailers: readonly HeaderPair[] = [
+  ["grpc-status", `${StatusCode.unavailable}`],
+  ["grpc-message", lostText],
+];
 
 /** A codec that passes encoded messages through unchanged. */
 export const encoded: MessageCodec<Buffer> = {
@@ -60,8 +64,8 @@ interface StreamOptions {
   readonly wholeBytesMax: number;
   readonly receiveBytesMax?: number | undefined;
   onMessage(message: Buffer): void;
-  /** Gets the start of a large message. The rest is discarded unless this calls `passLarge`. */
-  onLarge(head: Buffer): void;
+  /** Gets the start of a large message. The rest is discarded unless this calls `passLarge` or `readWhole`. */
+  onLarge(head: Buffer, length: number): void;
   /** Called once, unless the stream is cancelled. */
   onEnd(failure: StreamFailure | undefined): void;
   onDrain?(): void;
@@ -135,34 +139,41 @@ export class MemberStream implements ResponseReceiver {
   }
 
   /** Returns the current large message with `head` in place of its start. No other is read until it is consumed. */
-  passLarge(head: Buffer, onClosed?: () => void): LargeMessage {
+  passLarge(head: Buffer, observer?: { onPiece(piece: Buffer): void; onComplete(): void }): LargeMessage {
     const { leftBytes } = this.#reading as Reading & { kind: "discarding" };
     const reading: Reading = { kind: "passing", leftBytes };
     this.#reading = reading;
     let restOfHead = head;
     return new LargeMessage({
       length: head.length + leftBytes,
+      failureTrailers: lostTrailers,
       onReady(wake) {
         reading.wake = wake;
       },
       pull: (maxBytes) => {
         const piece =
           restOfHead.length > 0 ? restOfHead.subarray(0, maxBytes) : this.#take(Math.min(maxBytes, reading.leftBytes));
-        // The client has a part of the message, so it can only get a reset.
         if (piece === undefined && (this.#isOver || this.#trailers !== undefined)) throw etcdError("Canceled");
         if (restOfHead.length > 0) restOfHead = restOfHead.subarray(maxBytes);
         else reading.leftBytes -= piece?.length ?? 0;
         this.#holding.set(this.#queuedBytes);
+        if (piece !== undefined) observer?.onPiece(piece);
         return piece;
       },
       // The client's connection is still in the middle of its write.
       close: () =>
         queueMicrotask(() => {
           this.#reading = { kind: "discarding", leftBytes: reading.leftBytes };
-          onClosed?.();
+          if (reading.leftBytes === 0) observer?.onComplete();
           this.#read();
         }),
     });
+  }
+
+  /** Delivers the current large message to `onMessage` after all. */
+  readWhole(head: Buffer): void {
+    const { leftBytes } = this.#reading as Reading & { kind: "discarding" };
+    this.#readWhole(head.length + leftBytes, head);
   }
 
   cancel(): void {
@@ -241,7 +252,7 @@ export class MemberStream implements ResponseReceiver {
       this.#deliver(this.#takeExactly(reading.length));
     } else if (reading.kind === "head" && this.#queuedBytes >= headBytes) {
       this.#reading = { kind: "discarding", leftBytes: reading.length - headBytes };
-      this.#options.onLarge(this.#takeExactly(headBytes));
+      this.#options.onLarge(this.#takeExactly(headBytes), reading.length);
     } else if (reading.kind === "whole" && this.#queuedBytes > 0) {
       reading.filled += this.#take(reading.message.length - reading.filled)!.copy(reading.message, reading.filled);
       if (reading.filled === reading.message.length) this.#deliver(reading.message);
@@ -259,10 +270,14 @@ export class MemberStream implements ResponseReceiver {
       this.#end({ kind: "status", code: StatusCode.resourceExhausted, message });
     } else if (length <= streamLimits.smallResponseBytes) this.#reading = { kind: "small", length };
     else if (length > wholeBytesMax) this.#reading = { kind: "head", length };
-    else this.#reserve(length).catch(() => this.#end({ ...etcdErrors.RequestTooManyRequests, kind: "no memory" }));
+    else this.#readWhole(length);
   }
 
-  async #reserve(length: number): Promise<void> {
+  #readWhole(length: number, head?: Buffer): void {
+    this.#reserve(length, head).catch(() => this.#end({ ...etcdErrors.RequestTooManyRequests, kind: "no memory" }));
+  }
+
+  async #reserve(length: number, head: Buffer | undefined): Promise<void> {
     const { memory, use } = this.#options;
     // The response to a call is buffered only to be decoded and encoded again.
     const bytes = use.kind === "call" ? 3 * length : length;
@@ -270,7 +285,8 @@ export class MemberStream implements ResponseReceiver {
     if (!memory.tryGrow(bytes)) await memory.grow(bytes);
     this.#reservedBytes = bytes;
     if (this.#isOver) return this.#unreserve();
-    this.#reading = { kind: "whole", message: Buffer.allocUnsafe(length), filled: 0 };
+    const message = Buffer.allocUnsafe(length);
+    this.#reading = { kind: "whole", message, filled: head?.copy(message) ?? 0 };
     this.#read();
   }
 

@@ -44,7 +44,7 @@ interface Candidate {
 }
 
 /** Picks among the healthiest candidates one that is near. */
-export function choose<C extends Candidate>(candidates: readonly C[]): C | undefined {
+export function choose<C extends Candidate>(candidates: readonly C[], spillStreams: number = upstreamLimits.spillStreams): C | undefined {
   const usable = candidates.filter(({ health }) => health !== "unfit");
   const healthy = keepLowest(
     keepLowest(usable, ({ health }) => order.indexOf(health)),
@@ -52,7 +52,7 @@ export function choose<C extends Candidate>(candidates: readonly C[]): C | undef
   );
   const nearMs = 2 * Math.min(...healthy.map(({ roundTripMs }) => roundTripMs)) + upstreamLimits.nearMs;
   const near = healthy.filter(({ roundTripMs }) => roundTripMs <= nearMs);
-  return keepLowest(near, (one) => Math.floor(one.openStreams / upstreamLimits.spillStreams) + one.tieBreaker)[0];
+  return keepLowest(near, (one) => Math.floor(one.openStreams / spillStreams) + one.tieBreaker)[0];
 }
 
 function keepLowest<C>(candidates: readonly C[], rate: (candidate: C) => number): C[] {

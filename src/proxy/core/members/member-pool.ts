@@ -1,5 +1,5 @@
 import { backoffMs, type CallLimit, closedError } from "../../../client/policy/index.ts";
-import { type Clock, createCondition, type Finding, type Timer } from "../../../platform/base/index.ts";
+import { type Clock, createCondition, type Finding, type Logger, type Timer } from "../../../platform/base/index.ts";
 import { upstreamLimits } from "../limits.ts";
 import { choose } from "./classify-health.ts";
 import type { Member, UpstreamDeps } from "./member.ts";
@@ -46,6 +46,7 @@ interface LinkRequest {
 /** Chooses among the members. */
 export class MemberPool {
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly fraction: () => number;
   /** Called when a member that serves streams reports a compaction. */
   readonly compactionListeners = new Set<() => void>();
@@ -63,6 +64,7 @@ export class MemberPool {
   constructor(options: PoolOptions) {
     this.#options = options;
     this.clock = options.clock;
+    this.logger = options.logger;
     this.fraction = options.fraction;
   }
 
@@ -112,6 +114,15 @@ export class MemberPool {
     if (best?.health === "learner" && (this.#options.usesLearners !== true || this.#isConnecting)) return undefined;
     session.upstream = best;
     return best;
+  }
+
+  /** The member to which a stream at `current` should return, so that a fleet spreads out again after failures. */
+  findPreferred(current: Member): Upstream | undefined {
+    const { returnMs, spillStreams } = upstreamLimits;
+    // The choice ignores the streams, or else those that have spilled over would move back and forth.
+    const preferred = choose(this.#upstreams, Number.POSITIVE_INFINITY);
+    if (preferred === undefined || preferred === current) return undefined;
+    return preferred.healthyMs >= returnMs && preferred.openStreams < spillStreams ? preferred : undefined;
   }
 
   /** A session for a request that only the leader accepts. Members that withhold their status give no hint. */

@@ -56,6 +56,7 @@ export class Upstream implements Member {
   #followed: MemberLink | undefined;
   #pollTimer: Timer | undefined;
   #review: Timer | undefined;
+  #changedMs: MonotonicMs = 0;
   #unhealthySinceMs: MonotonicMs | undefined;
 
   constructor(urls: readonly string[], deps: UpstreamDeps, pool: UpstreamPool) {
@@ -119,6 +120,11 @@ export class Upstream implements Member {
 
   get impairment(): number {
     return this.state?.impairment ?? 0;
+  }
+
+  /** For how long it has been fit and not impaired. */
+  get healthyMs(): number {
+    return this.health === "fit" && this.impairment === 0 ? this.#deps.clock.monotonicMs() - this.#changedMs : 0;
   }
 
   get openStreams(): number {
@@ -257,6 +263,7 @@ export class Upstream implements Member {
       const fields = { address: this.url, state: health, ...(impairment > 0 && { impairment }) };
       this.#deps.logger.info("a member's state has changed", fields);
     }
+    if (`${health} ${impairment}` !== this.#loggedState) this.#changedMs = this.#deps.clock.monotonicMs();
     this.#loggedState = `${health} ${impairment}`;
     this.#scheduleReview();
     this.#pool.changed();

@@ -28,13 +28,15 @@ interface MemberWatchesOptions<Owner> {
   readonly layer: WatchLayer | undefined;
   /** The member has accepted the watch, or rejected it (`response.canceled`). */
   onCreated(owner: Owner, response: Response): void;
+  /** The same for a watch that has been removed meanwhile. */
+  onAbandoned(): void;
   onEvents(owner: Owner, events: Events): void;
   /** See `MemberStream.passLarge`. */
-  onLarge(owner: Owner, head: Events): void;
+  onLarge(owner: Owner, large: { readonly start: Buffer; readonly head: Events; readonly length: number }): void;
   /** A progress notification or a cancellation. */
   onNotice(owner: Owner, response: Response): void;
-  /** The response to a progress request, and the watches for which it holds. */
-  onProgress(response: Response, covered: Owner[]): void;
+  /** The response to a progress request, and whether it holds for a watch. */
+  onProgress(response: Response, covers: (owner: Owner) => boolean): void;
   onEnd(failure: StreamFailure | undefined): void;
   onDrain?(): void;
 }
@@ -42,10 +44,11 @@ interface MemberWatchesOptions<Owner> {
 interface MemberWatch<Owner> {
   readonly owner: Owner;
   readonly layered: LayeredWatch | undefined;
-  /** The progress requests before this watch. Their responses may arrive after its confirmation. */
+  /** The progress requests before this watch. */
   readonly requestsBefore: number;
   /** The member's ID for it, once it is confirmed. */
   id: number | undefined;
+  createdRevision: number;
 }
 
 /** The watches on one stream to one member. */
@@ -69,18 +72,18 @@ export class MemberWatches<Owner> {
       use: { kind: "stream", onStall: "move", requestBytes: 0 },
       wholeBytesMax: options.layer === undefined ? streamLimits.watchResponseBytesMax : Number.POSITIVE_INFINITY,
       onMessage: (message) => this.#onMessage(message),
-      onLarge: (bytes) => {
-        const head = readEvents(bytes, true)!;
+      onLarge: (start, length) => {
+        const head = readEvents(start, true)!;
         const watch = this.#byId.get(head.watchId);
-        if (watch !== undefined) options.onLarge(watch.owner, head);
+        if (watch !== undefined) options.onLarge(watch.owner, { start, head, length });
       },
       onEnd: (failure) => this.#end(failure),
       onDrain: () => options.onDrain?.(),
     });
   }
 
-  get size(): number {
-    return this.#byOwner.size;
+  get isCreating(): boolean {
+    return this.#creating.length > 0;
   }
 
   isConfirmed(owner: Owner): boolean {
@@ -89,7 +92,7 @@ export class MemberWatches<Owner> {
 
   create(owner: Owner, request: CreateRequest): void {
     const layered = this.#options.layer?.(request, this.#options.memory);
-    const watch = { owner, layered, requestsBefore: this.#progressRequests, id: undefined };
+    const watch = { owner, layered, requestsBefore: this.#progressRequests, id: undefined, createdRevision: 0 };
     this.#byOwner.set(owner, watch);
     this.#creating.push(watch);
     this.#send({ createRequest: { ...(layered?.request ?? request), watchId: 0n } });
@@ -107,9 +110,12 @@ export class MemberWatches<Owner> {
     if (watch?.id !== undefined) this.#sendCancel(watch.id);
   }
 
-  requestProgress(): void {
+  /** @returns false if the member does not read requests at the moment */
+  requestProgress(): boolean {
+    if (!this.stream.isDrained) return false;
     this.#progressRequests++;
     this.#send({ progressRequest: WatchProgressRequest.create() });
+    return true;
   }
 
   close(): void {
@@ -137,11 +143,9 @@ export class MemberWatches<Owner> {
     const watch = this.#byId.get(Number(response.watchId));
     if (response.created) this.#onCreated(response);
     else if (response.watchId === noWatchId) {
-      const responses = ++this.#progressResponses;
-      const covered = [...this.#byId.values()].filter(({ requestsBefore }) => requestsBefore < responses);
-      this.#options.onProgress(
-        response,
-        covered.map(({ owner }) => owner),
+      this.#progressResponses++;
+      this.#options.onProgress(response, (owner) =>
+        this.#isCovered(this.#byOwner.get(owner), response.header!.revision),
       );
     } else if (watch !== undefined) {
       // After a compaction, the member keeps the ID until the watch is cancelled.
@@ -151,16 +155,28 @@ export class MemberWatches<Owner> {
     }
   }
 
+  /** Upstream's response to an earlier request can arrive after the confirmation of a watch, and ignore that watch. */
+  #isCovered(watch: MemberWatch<Owner> | undefined, revision: number): boolean {
+    if (watch?.id === undefined) return false;
+    return (
+      this.stream.link.upstream.canPush ||
+      revision > watch.createdRevision ||
+      watch.requestsBefore < this.#progressResponses
+    );
+  }
+
   #onCreated(response: Response): void {
     const watch = this.#creating.shift();
     assert(watch !== undefined, "a member confirms only requested watches");
     if (this.#byOwner.get(watch.owner) !== watch) {
       if (!response.canceled) this.#sendCancel(Number(response.watchId));
+      this.#options.onAbandoned();
       return;
     }
     if (response.canceled) this.#forget(watch);
     else {
       watch.id = Number(response.watchId);
+      watch.createdRevision = response.header?.revision ?? 0;
       this.#byId.set(watch.id, watch);
     }
     this.#options.onCreated(watch.owner, response);

@@ -22,6 +22,8 @@ const where = "etcdserverpb.WatchResponse";
 const varint = (field: number): number => field << 3;
 const delimited = (field: number): number => (field << 3) | 2;
 const eventTag = delimited(11);
+/** The tags that lead to `events.kv.mod_revision`. */
+const revisionPath = [eventTag, delimited(2), varint(3)];
 
 function skip(reader: Reader, tag: number): void {
   if ((tag & 7) !== 2) reader.skip(tag, undefined, { name: where, fields: [] });
@@ -39,7 +41,11 @@ function skip(reader: Reader, tag: number): void {
  */
 export function readEvents(message: Buffer, isHead = false): Events | undefined {
   const reader = new Reader(message);
-  let [idStart, idEnd, watchId, isFragment, count, firstAt, lastAt] = [0, 0, 0, false, 0, 0, 0];
+  let [idStart, idEnd] = [0, 0];
+  let [firstAt, lastAt] = [0, 0];
+  let watchId = 0;
+  let isFragment = false;
+  let count = 0;
   while (reader.at < reader.end) {
     const { at } = reader;
     const tag = reader.tag(where);
@@ -64,11 +70,58 @@ export function readEvents(message: Buffer, isHead = false): Events | undefined 
 /** Reads `Event.kv.mod_revision`. */
 function readModRevision(message: Buffer, eventAt: number): number {
   const reader = new Reader(message, eventAt);
-  for (const wanted of [delimited(2), varint(3)]) {
+  for (const wanted of revisionPath.slice(1)) {
     reader.enter(where);
     for (let tag = reader.tag(where); tag !== wanted; tag = reader.tag(where)) skip(reader, tag);
   }
   return reader.int64Number(where);
+}
+
+/** Leaves out the events before this revision. At least one must remain. */
+export function trimEvents(events: Events, firstRevision: number): Events {
+  if (events.firstRevision >= firstRevision) return events;
+  const response = WatchResponse.decode(Buffer.concat([events.before, events.after]));
+  const kept = response.events.filter(({ kv }) => kv!.modRevision >= firstRevision);
+  return readEvents(WatchResponse.encode({ ...response, events: kept }))!;
+}
+
+/** Finds the last revision of a response that passes in pieces. All its fields are varints or have a length. */
+export class RevisionScanner {
+  lastRevision = 0;
+  #offset = 0;
+  /** Where the enclosing event and key-value end. */
+  readonly #ends: number[] = [];
+  #tag: number | undefined;
+  #skipBytes = 0;
+  /** The varint so far, and the weight of its next byte. */
+  #value = 0;
+  #scale = 1;
+
+  push(piece: Buffer): void {
+    let at = this.#skipBytes;
+    while (at < piece.length) {
+      const byte = piece[at++]!;
+      this.#value += (byte & 0x7f) * this.#scale;
+      this.#scale *= 0x80;
+      if (byte >= 0x80) continue;
+      at += this.#onVarint(this.#value, this.#offset + at);
+      [this.#value, this.#scale] = [0, 1];
+    }
+    this.#skipBytes = at - piece.length;
+    this.#offset += piece.length;
+  }
+
+  /** @returns the number of bytes to skip */
+  #onVarint(value: number, offset: number): number {
+    const tag = this.#tag;
+    this.#tag = tag === undefined ? value : undefined;
+    if (tag === undefined) {
+      while (offset > (this.#ends.at(-1) ?? offset)) this.#ends.pop();
+    } else if (tag !== revisionPath[this.#ends.length]) return (tag & 7) === 2 ? value : 0;
+    else if (tag === revisionPath.at(-1)) this.lastRevision = value;
+    else this.#ends.push(offset + value);
+    return 0;
+  }
 }
 
 export function encodeResponse(fields: Partial<etcdserverpb.WatchResponse>): Buffer {

@@ -1,48 +1,58 @@
-import type { HeaderPair } from "../../../wire/http2/index.ts";
+import { assert } from "../../../platform/base/index.ts";
+import type { LargeMessage, StatusError } from "../../../wire/grpc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { streamLimits } from "../limits.ts";
-import type { Member } from "../members/member.ts";
-import type { MemberLink } from "../members/member-link.ts";
 import { type Events, encodeResponse } from "./watch-messages.ts";
+import type { WatchPosition } from "./watch-position.ts";
 
 const { WatchCreateRequest } = etcdserverpb;
 type CreateRequest = etcdserverpb.WatchCreateRequest;
+type Response = etcdserverpb.WatchResponse;
 
-/** watch-hub.ts documents these methods. */
-export interface Hub {
-  readonly upstream: Member;
-  add(watcher: Watcher): void;
-  remove(watcher: Watcher): void;
-  offer(watcher: Watcher, link: MemberLink, metadata: readonly HeaderPair[]): void;
-  detach(watcher: Watcher): void;
-  sync(done: (response: etcdserverpb.WatchResponse | undefined) => void): void;
-}
+export type SeparationReason = "slow client" | "large response" | "large request" | "failure";
 
-/** The identical watchers of a hub. */
-export interface WatchGroup {
-  readonly hub: Hub;
-  /** Those on their own streams, and those on the shared watch. */
-  readonly separate: Set<Watcher>;
-  readonly joined: Set<Watcher>;
-  /** Once the shared watch runs, this is the first revision that it will deliver. */
-  shared: "none" | "creating" | number;
-}
-
-/** What a hub needs of a watcher's stream. */
-export interface WatcherClient {
-  /** Whether the client reads fast enough to share a watch. */
-  readonly canShare: boolean;
+/** What a feed needs of a client's stream. */
+export interface FeedClient {
+  /** The unconfirmed watchers come last, in the order of their requests. */
+  listWatchers(): Watcher[];
+  /** Whether it can take this much more without the feed waiting for it. */
+  canQueue(bytes: number): boolean;
+  /** The feed has a new stream to a member, and is about to create the watches there. */
+  onConnected(): void;
+  /** Ends all running watchers if this header is from another cluster than the last one. */
+  checkCluster(header: etcdserverpb.ResponseHeader): void;
+  /** The member has accepted or rejected a new watcher. */
+  onCreated(watcher: Watcher, response: Response): void;
   onEvents(watcher: Watcher, events: Events): void;
-  onNotice(watcher: Watcher, response: etcdserverpb.WatchResponse): void;
-  /** The watcher has moved to a shared watch, or has to continue without it. */
-  onShared(watcher: Watcher): void;
-  onUnshared(watcher: Watcher): void;
-  refreshPositions(): void;
+  /** `onSent` follows when the client has read the message. */
+  onLarge(message: LargeMessage): void;
+  onSent(watcher: Watcher, events: Pick<Events, "lastRevision" | "isFragment">): void;
+  /** A progress notification or a cancellation. */
+  onNotice(watcher: Watcher, response: Response): void;
+  /** The member has rejected a watcher that was already running. */
+  onRejected(): void;
+  /** The stream has to continue on a new feed of its own. */
+  separate(reason: SeparationReason): void;
+  fail(error: StatusError): void;
 }
 
-/** One watch of a client, and its position. */
+/** One watch at a member, and the identical watchers that it serves. Without any, it is a spare that awaits them. */
+export interface FeedWatch {
+  readonly key: string;
+  readonly position: WatchPosition;
+  readonly watchers: Set<Watcher>;
+  /** It replaces a watch that the clients have already had confirmed. */
+  readonly isResumed: boolean;
+  isCanceling: boolean;
+}
+
+export function toCreateRequest({ key, position: { startRevision } }: FeedWatch): CreateRequest {
+  return { ...WatchCreateRequest.decode(Buffer.from(key, "latin1")), startRevision };
+}
+
+/** One watch of a client. */
 export class Watcher {
-  readonly client: WatcherClient;
+  readonly client: FeedClient;
   /** The encoded request without ID and start revision, one character per byte. Equal keys get the same events. */
   readonly key: string;
   readonly startRevision: bigint;
@@ -51,22 +61,12 @@ export class Watcher {
   /** The client's ID for it. While the watcher is being created, 0 asks for the first free one. */
   id: bigint;
   idField: Buffer | undefined;
-  /** The first revision that the client has not received. */
-  nextRevision = 0;
-  /** The revision at which the client itself would resume. */
-  clientRevision = 0;
-  /** False within a fragmented response, and after one that was too large to read. It cannot move then. */
-  isPositionKnown = true;
-  /** The cluster has not reached its start revision. */
-  isInFuture = false;
-  /** A progress revision that may have overtaken its events, and is only trusted an interval later. */
-  claimedRevision = 0;
-  /** The progress reported for it since its client asked. */
-  progress: etcdserverpb.ResponseHeader | undefined;
-  /** The identical watchers, once the member has accepted this one. */
-  group: WatchGroup | undefined;
+  #watch: FeedWatch | undefined;
+  #clientRevision = 0;
+  /** Its position when it left its last watch. */
+  #leftRevision = 0;
 
-  constructor(client: WatcherClient, request: CreateRequest) {
+  constructor(client: FeedClient, request: CreateRequest) {
     this.client = client;
     this.id = request.watchId;
     this.startRevision = request.startRevision;
@@ -78,29 +78,47 @@ export class Watcher {
     return streamLimits.watcherBytes + 3 * this.key.length;
   }
 
-  get isShared(): boolean {
-    return this.group?.joined.has(this) === true;
+  get watch(): FeedWatch | undefined {
+    return this.#watch;
   }
 
-  /** The request that creates the watch at its position. */
-  toRequest(): CreateRequest {
-    const startRevision = this.state === "creating" || this.isInFuture ? this.startRevision : BigInt(this.nextRevision);
-    return { ...WatchCreateRequest.decode(Buffer.from(this.key, "latin1")), startRevision };
+  /** The revision at which the client itself would resume. It must get no earlier event. */
+  get clientRevision(): number {
+    return this.#clientRevision;
   }
 
-  confirm(id: bigint, revision: number): void {
+  /** The first revision whose events may be outstanding. For a quiet watcher, it is ahead of `clientRevision`. */
+  get nextRevision(): number {
+    return Math.max(this.#clientRevision, this.#leftRevision, this.#watch?.position.nextRevision ?? 0);
+  }
+
+  /** The start revision of a new watch for it. A number would round a start in the far future. */
+  get resumeRevision(): bigint {
+    const isAtStart = this.state === "creating" || this.nextRevision === Number(this.startRevision);
+    return isAtStart ? this.startRevision : BigInt(this.nextRevision);
+  }
+
+  confirm(id: bigint): void {
+    assert(this.state === "creating", "a watcher is confirmed once");
     this.state = "active";
     this.id = id;
     this.idField = encodeResponse({ watchId: id });
-    this.nextRevision = this.clientRevision = this.startRevision === 0n ? revision + 1 : Number(this.startRevision);
-    this.isInFuture = this.nextRevision > revision + 1;
+    this.#clientRevision = this.#watch!.position.nextRevision;
   }
 
-  /** Records that no event up to this revision is outstanding. */
-  advance(revision: number): void {
-    if (revision + 1 < this.nextRevision) return;
-    this.nextRevision = revision + 1;
-    this.isInFuture = false;
-    this.isPositionKnown = true;
+  /** Records that the client has been sent everything up to this revision. */
+  noteSent(revision: number): void {
+    assert(this.state !== "creating", "a watcher gets nothing before its confirmation");
+    this.#clientRevision = Math.max(this.#clientRevision, revision + 1);
+  }
+
+  /** @returns the change in the number of watchers that need no watch of their own */
+  moveTo(watch: FeedWatch | undefined): number {
+    const before = this.#watch?.watchers;
+    this.#leftRevision = this.nextRevision;
+    this.#watch = watch;
+    before?.delete(this);
+    watch?.watchers.add(this);
+    return Number((watch?.watchers.size ?? 0) > 1) - Number((before?.size ?? 0) > 0);
   }
 }

@@ -69,7 +69,7 @@ export class Cluster {
   readonly #options: ClientOptions;
   readonly #deps: ClusterDeps;
   readonly #tokens: TokenSource;
-  /** All clients use one member, because they share the cache. */
+  /** The calls of all clients use one member, because they share the cache. */
   readonly #session: ClientSession = { upstream: undefined };
   #settings: ClientSettings;
 

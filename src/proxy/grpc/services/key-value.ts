@@ -41,6 +41,8 @@ interface CacheMetrics {
 export class KeyValue {
   readonly #deps: KeyValueDeps;
   readonly #cache: RangeCache;
+  /** Watches may run at another member than reads. A response from before their last event is not cached. */
+  #eventRevision = 0;
 
   constructor(deps: KeyValueDeps) {
     this.#deps = deps;
@@ -49,6 +51,7 @@ export class KeyValue {
 
   /** Invalidates the cache entries for the keys in these watch events. */
   onEvents(events: readonly mvccpb.Event[]): void {
+    this.#eventRevision = events.at(-1)?.kv?.modRevision ?? 0;
     this.#cache.noteChange();
     if (this.#cache.size === 0) return;
     for (const { kv } of events) {
@@ -104,7 +107,7 @@ export class KeyValue {
     if (this.#isOutdated(response)) return this.#retryLinearizable(request, options);
     if (id !== undefined) {
       metrics.missed();
-      this.#cache.add(id, { ...request, response, changes });
+      if (readRevision(response) >= this.#eventRevision) this.#cache.add(id, { ...request, response, changes });
       metrics.holds(this.#cache.size);
     }
     return response;
