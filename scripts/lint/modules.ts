@@ -81,7 +81,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "store/apply",
     "store/snapshot",
   ],
-  "client/policy": [],
+  "client/policy": ["wire/protobuf"],
   "client/namespace": ["wire/protobuf"],
   "client/light": [
     "client/policy",

@@ -40,7 +40,7 @@ interface Call<C, T> {
   readonly path: string;
   readonly options: CallOptions;
   readonly attempt: Attempt<C, T>;
-  readonly requestBytes?: number;
+  readonly request?: Buffer;
   readonly isLogin?: boolean;
 }
 
@@ -86,7 +86,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     }
     const attempt: Attempt<C, Buffer> = (connection, metadata, limit) =>
       connection.send({ path, message, metadata }, limit);
-    return decodeResponse(method, await this.#run({ path, options, attempt, requestBytes: message.length }));
+    return decodeResponse(method, await this.#run({ path, options, attempt, request: message }));
   }
 
   /** As in upstream's client, this login has the dial timeout. */
@@ -129,7 +129,8 @@ export class Caller<C extends Connection> implements UnaryCaller {
   }
 
   async #runAttempts<T>(call: Call<C, T>, limit: CallLimit): Promise<T> {
-    const { path, options, requestBytes = 0, isLogin = false } = call;
+    const { path, options, request, isLogin = false } = call;
+    const requestBytes = request?.length ?? 0;
     const endpoints = this.endpoints.length;
     let isTokenRenewed = isLogin;
     let onStall = chooseStallAction(path, options);
@@ -157,7 +158,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
         // A call moves only once, because it may itself be what stalls the members.
         if (part.error !== undefined) onStall = "wait";
         if (this.tokens.isCuredByLogin(error) && !isTokenRenewed) isTokenRenewed = true;
-        else if (!shouldRetry(error, { path, endpoints })) throw error;
+        else if (!shouldRetry(error, { path, endpoints, request })) throw error;
       } finally {
         release();
         part.release();

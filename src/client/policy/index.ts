@@ -11,10 +11,12 @@ export {
 export { ConnectionMonitor, type ConnectionUse, type MemberConnection } from "./connection-monitor.ts";
 export { policyLimits } from "./limits.ts";
 export { MemberSelector } from "./member-selector.ts";
+export { effectOf, type MethodEffect } from "./methods.ts";
 export {
   attemptPauseMs,
   backoffMs,
   chooseStallAction,
+  decideRetry,
   hasOrderedProgress,
   isOutage,
   isRepeatable,

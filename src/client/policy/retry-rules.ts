@@ -1,39 +1,36 @@
-// When a failed call is retried, as in clientv3 (etcd: client/v3/retry.go, retry_interceptor.go).
+// When a failed call is retried, by clients and by proxies (etcd: client/v3/retry_interceptor.go).
 import { etcdErrors } from "../../platform/base/index.ts";
 import type { ClientError } from "./client-error.ts";
 import { policyLimits } from "./limits.ts";
+import { effectOf, type MethodEffect } from "./methods.ts";
 import { Status } from "./status.ts";
 
-/**
- * Methods that may be retried even if a server has already executed them. Most only read. The others never write a key
- * twice: a lease granted twice expires unless it is renewed (with the caller's own ID, the second grant is rejected), a
- * revoked lease is not found, and setting an alarm or moving the leader is idempotent.
- */
-const repeatable: ReadonlySet<string> = new Set([
-  "/etcdserverpb.KV/Range",
-  "/etcdserverpb.Lease/LeaseTimeToLive",
-  "/etcdserverpb.Lease/LeaseLeases",
-  "/etcdserverpb.Lease/LeaseGrant",
-  "/etcdserverpb.Lease/LeaseRevoke",
-  "/etcdserverpb.Lease/LeaseKeepAlive",
-  "/etcdserverpb.Cluster/MemberList",
-  "/etcdserverpb.Maintenance/Alarm",
-  "/etcdserverpb.Maintenance/Status",
-  "/etcdserverpb.Maintenance/Hash",
-  "/etcdserverpb.Maintenance/HashKV",
-  "/etcdserverpb.Maintenance/MoveLeader",
-  "/etcdserverpb.Maintenance/Snapshot",
-  "/etcdserverpb.Auth/Authenticate",
-  "/etcdserverpb.Auth/AuthStatus",
-  "/etcdserverpb.Auth/UserList",
-  "/etcdserverpb.Auth/UserGet",
-  "/etcdserverpb.Auth/RoleGet",
-  "/etcdserverpb.Auth/RoleList",
-]);
+interface FailedCall {
+  /**
+   * - `unprocessed`: no member has executed the request.
+   * - `unavailable`: the member was lost or cannot serve, and the outcome is unknown.
+   * - `final`: another attempt would fail in the same way.
+   */
+  readonly failure: "unprocessed" | "unavailable" | "final";
+  /** A proxy makes the call for its client. */
+  readonly isRelayed: boolean;
+  /** The caller has already got a part of the response. */
+  readonly hasResponse?: boolean;
+  /** The encoded request, if it is known. */
+  readonly request?: Buffer | undefined;
+}
 
-/** Whether a method may be retried when the outcome of an attempt is unknown. */
+/** Whether a call may be sent again. Its caller limits the number of attempts. */
+export function decideRetry(method: MethodEffect, { failure, isRelayed, hasResponse, request }: FailedCall): boolean {
+  if (hasResponse === true || failure === "final") return false;
+  if (failure === "unprocessed" || (method.kind !== "write" && method.kind !== "depends")) return true;
+  if (method.isIdempotent === true && !isRelayed) return true;
+  return request !== undefined && method.isHarmless?.(request) === true;
+}
+
+/** Whether a client retries any request of this method when the outcome of an attempt is unknown. */
 export function isRepeatable(path: string): boolean {
-  return repeatable.has(path);
+  return decideRetry(effectOf(path), { failure: "unavailable", isRelayed: false });
 }
 
 /**
@@ -54,10 +51,15 @@ export function chooseStallAction(
   return failsOnStall ? "fail" : "wait";
 }
 
-export function shouldRetry(error: ClientError, call: { path: string; endpoints: number }): boolean {
-  if (error.isUnsent) return true;
-  if (error.isFromLearner && call.endpoints > 1) return true;
-  return isRepeatable(call.path) && (error.code === Status.unavailable || error.isFromLearner);
+/** Applies `decideRetry` to the error of a client's own call. */
+export function shouldRetry(
+  error: ClientError,
+  call: { path: string; endpoints: number; request?: Buffer | undefined },
+): boolean {
+  const isUnprocessed = error.isUnsent || (error.isFromLearner && call.endpoints > 1);
+  const isUnavailable = error.code === Status.unavailable || error.isFromLearner;
+  const failure = isUnprocessed ? "unprocessed" : isUnavailable ? "unavailable" : "final";
+  return decideRetry(effectOf(call.path), { failure, isRelayed: false, request: call.request });
 }
 
 /** Whether the error comes from the state of the cluster or the network, so that a long-lived operation tries again. */

@@ -1,5 +1,5 @@
 import { formatTimeout } from "../../../client/light/index.ts";
-import { isRepeatable } from "../../../client/policy/index.ts";
+import { decideRetry, isRepeatable } from "../../../client/policy/index.ts";
 import { etcdErrors, type MonotonicMs, type Reservation, type Timer } from "../../../platform/base/index.ts";
 import { type LargeMessage, StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { upstreamLimits } from "../limits.ts";
@@ -87,8 +87,8 @@ export class MemberCall {
     } = this.#request;
     const { use, kind } = methodAt(path);
     const leftMs = this.#deadline && this.#deadline.atMs - this.#pool.clock.monotonicMs();
-    // A read moves only once, because it may itself be what stalls the members.
-    const onStall = this.#hasMoved && kind === "read" ? "wait" : use.onStall;
+    // A call moves only once, because it may itself be what stalls the members.
+    const onStall = this.#hasMoved && kind !== "renewals" && kind !== "watch" ? "wait" : use.onStall;
     const deliver = (response: Buffer | LargeMessage): void => {
       this.#hasResponse = true;
       this.#sink.onMessage(response);
@@ -116,16 +116,16 @@ export class MemberCall {
   }
 
   #mayRetry({ kind, code, message }: StreamFailure, upstream: Member): boolean {
-    const { path } = this.#request;
+    const { path, message: request } = this.#request;
     const isFromLearner = message === etcdErrors.NotSupportedForLearner.message;
     // A full disk or damaged data may affect only this member, so the client's next call goes elsewhere.
     const mayBeLocal =
       code === StatusCode.unavailable || code === StatusCode.dataLoss || message === etcdErrors.NoSpace.message;
     const hasLeft = kind === "status" && (mayBeLocal || isFromLearner) && this.#pool.leave(this.#session, upstream);
-    if (this.#hasResponse || ++this.#attempts >= upstreamLimits.attemptsMax || (kind === "status" && !hasLeft))
-      return false;
-    if (kind === "unsent" || isFromLearner) return true;
-    return code === StatusCode.unavailable && (isRepeatable(path) || methodAt(path).kind === "read");
+    if (++this.#attempts >= upstreamLimits.attemptsMax || (kind === "status" && !hasLeft)) return false;
+    const failure =
+      kind === "unsent" || isFromLearner ? "unprocessed" : code === StatusCode.unavailable ? "unavailable" : "final";
+    return decideRetry(methodAt(path), { failure, isRelayed: true, hasResponse: this.#hasResponse, request });
   }
 
   #end(status: { readonly code: StatusCode; readonly message: string } | undefined): void {

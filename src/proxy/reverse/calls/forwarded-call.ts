@@ -1,4 +1,4 @@
-import type { ConnectionUse } from "../../../client/policy/index.ts";
+import { type ConnectionUse, decideRetry } from "../../../client/policy/index.ts";
 import { Holding, type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import { classifyCall } from "../../../wire/grpc/index.ts";
 import {
@@ -22,11 +22,11 @@ import { callLimits } from "../limits.ts";
 import { type CallDeps, type CallStart, endCall } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { isFromLearner, responseHeaders, withClientAddress, withTimeout } from "./headers.ts";
-import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
+import { findSingleMessage, RequestBuffer, type RequestSink } from "./request-buffer.ts";
 
 /**
  * A call that passes without being decoded, with backpressure in both directions. The request is buffered until a
- * member responds. It is retried only if it is a read, or if no member can have executed it.
+ * member responds, so that it can be retried.
  */
 export class ForwardedCall implements StreamReceiver, RequestSink {
   readonly client: Http2Stream;
@@ -135,8 +135,10 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
   }
 
   #retry(isUnprocessed: boolean): boolean {
-    const isSafe = isUnprocessed || this.#start.request.method.kind === "read";
-    if (!isSafe || this.#kept === undefined || this.#attempts >= upstreamLimits.attemptsMax) return false;
+    if (this.#kept === undefined || this.#attempts >= upstreamLimits.attemptsMax) return false;
+    const request = this.#isWhole ? findSingleMessage(Buffer.concat(this.#kept)) : undefined;
+    const failure = isUnprocessed ? "unprocessed" : "unavailable";
+    if (!decideRetry(this.#start.request.method, { failure, isRelayed: true, request })) return false;
     this.#attempt = undefined;
     this.#acquire();
     return true;

@@ -1,10 +1,9 @@
 import { StatusCode } from "../../../platform/base/index.ts";
 import type { StreamReceiver } from "../../../wire/http2/index.ts";
-import { ProtobufError } from "../../../wire/protobuf/index.ts";
-import { prefixBytes } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
 import { type CallDeps, type CallStart, endCall, readonlyText } from "./call-deps.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
+import { findSingleMessage } from "./request-buffer.ts";
 
 /** Holds a unary request at a read-only proxy until its message shows whether it writes. */
 export class ReadCheck implements StreamReceiver {
@@ -45,24 +44,13 @@ export class ReadCheck implements StreamReceiver {
 
   #decide(): void {
     const body = Buffer.concat(this.#chunks);
-    if (!this.#isRead(body)) {
+    const message = findSingleMessage(body);
+    if (message === undefined || !this.#start.request.method.isHarmless!(message)) {
       this.#reject();
       return;
     }
     this.#call = new ForwardedCall(this.#start, this.#deps, false);
     this.#call.onData(body, 0, body.length, true);
-  }
-
-  #isRead(body: Buffer): boolean {
-    // Exactly one uncompressed message: bytes after it would be decoded here, but not by the member.
-    const isOneMessage =
-      body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
-    try {
-      return isOneMessage && this.#start.request.method.isRead!(body.subarray(prefixBytes));
-    } catch (error) {
-      if (!(error instanceof ProtobufError)) throw error;
-      return false;
-    }
   }
 
   #reject(): void {

@@ -160,3 +160,9 @@ export class RequestBuffer {
     this.#client.memory.awaitClient(true);
   }
 }
+
+/** Returns undefined unless the body is exactly one uncompressed message, which is all that a member decodes. */
+export function findSingleMessage(body: Buffer): Buffer | undefined {
+  const isSingle = body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
+  return isSingle ? body.subarray(prefixBytes) : undefined;
+}

@@ -8,6 +8,7 @@ import {
 } from "node:http";
 import { isIP } from "node:net";
 import type { Duplex, Readable } from "node:stream";
+import { decideRetry } from "../../../client/policy/index.ts";
 import { parseUrlAddress } from "../../../platform/address/index.ts";
 import type { Reservation } from "../../../platform/base/index.ts";
 import {
@@ -95,8 +96,7 @@ export class HttpForwarder {
     const kept = isKept ? await readWhole(request.body) : undefined;
     if (isKept) request.memory.awaitClient(false);
     const headers = { ...request.headers, ...chooseFraming(kept?.length ?? request.bodyBytes) };
-    const isRepeatable = ["read", "watch", "renewals"].includes(request.kind.kind);
-    return (await this.#send({ ...request, headers }, { kept, isRepeatable })).response;
+    return (await this.#send({ ...request, headers }, kept)).response;
   }
 
   /**
@@ -104,13 +104,10 @@ export class HttpForwarder {
    * on the same connection.
    */
   upgrade(request: ForwardedRequest): Promise<MemberResponse> {
-    return this.#send(request, { kept: Buffer.alloc(0), isRepeatable: request.kind.use.onStall === "move" });
+    return this.#send(request, Buffer.alloc(0));
   }
 
-  async #send(
-    request: ForwardedRequest,
-    { kept, isRepeatable }: { kept: Buffer | undefined; isRepeatable: boolean },
-  ): Promise<MemberResponse> {
+  async #send(request: ForwardedRequest, kept: Buffer | undefined): Promise<MemberResponse> {
     const { pool } = this.#options;
     const session = request.kind.needsLeader ? pool.leaderSession() : request.session;
     const progress: Progress = { isSent: false, hasMoved: false, isClientGone: false, abort() {} };
@@ -124,7 +121,9 @@ export class HttpForwarder {
       );
       if (link === undefined || progress.isClientGone) throw new NoMemberError("no member can be reached");
       const mayRepeat = (): boolean =>
-        kept !== undefined && (isRepeatable || !progress.isSent) && attempt < upstreamLimits.attemptsMax;
+        kept !== undefined &&
+        attempt < upstreamLimits.attemptsMax &&
+        decideRetry(request.kind, { failure: progress.isSent ? "unavailable" : "unprocessed", isRelayed: true });
       const isTimed = request.kind.kind === "renewals" && kept !== undefined && kept.length > 0 && attempt === 1;
       const timer = isTimed
         ? pool.clock.after(httpLimits.renewalRetryMs, () => progress.abort("no response"))
