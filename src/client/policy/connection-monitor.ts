@@ -40,6 +40,11 @@ interface MonitorDeps {
   readonly probesStreams: boolean;
   /** Resolves with a connection that makes progress, which may be this one. @throws {ClientError} at the limit */
   findHealthy(limit: CallLimit): Promise<MemberConnection>;
+  /**
+   * Decides whether to cancel streams and writes too, after the repeatable calls have moved to the healthy connection.
+   * @default true at once
+   */
+  confirmLeaving?(limit: CallLimit): Promise<boolean>;
   onClosed(): void;
 }
 
@@ -205,8 +210,11 @@ export class ConnectionMonitor<C extends MemberConnection> {
     try {
       if (await limit.race(this.makesProgress())) return;
       if ((await this.#deps.findHealthy(limit)) === this.connection) return;
+      const graceEndMs = limit.deps.monotonicMs() + policyLimits.writeGraceMs;
+      this.#cancel("move", "call");
+      if (this.#deps.confirmLeaving !== undefined && !(await this.#deps.confirmLeaving(limit))) return;
       this.#cancel("move");
-      await limit.pause(policyLimits.writeGraceMs);
+      await limit.pause(graceEndMs - limit.deps.monotonicMs());
       if (!(await limit.race(this.makesProgress()))) this.#cancel("fail");
     } catch (error) {
       // The limit ends when the member recovers, or when nothing waits for it any more.
@@ -217,11 +225,12 @@ export class ConnectionMonitor<C extends MemberConnection> {
     }
   }
 
-  #cancel(action: StallAction): void {
+  #cancel(action: StallAction, kind?: ConnectionUse["kind"]): void {
     const { endpoint } = this.connection;
     const reason = new ClientError({ code: Status.unavailable, message: `${endpoint} makes no progress`, endpoint });
     for (const [id, { use }] of [...this.#uses]) {
-      if (use.onStall === action && this.#uses.get(id) !== undefined) use.cancel(reason);
+      if (use.onStall === action && use.kind === (kind ?? use.kind) && this.#uses.get(id) !== undefined)
+        use.cancel(reason);
     }
   }
 }

@@ -24,8 +24,11 @@ export const upstreamLimits = {
   responseBytesMax: 1 * mib,
   /** How many log entries a member may lag behind (etcd: 5,000 between committed and applied). */
   behindEntriesMax: 5_000,
-  /** Streams leave a member that has been unhealthy for this long. An election is usually over sooner. */
-  unhealthyMs: 3_000,
+  /**
+   * For how long another member must have been better before anything is cancelled that a client could notice. The
+   * first two apply after a failed probe. Members measure their disks over several seconds, each at its own times.
+   */
+  worseMs: { silent: 150, stalled: 1_500, unhealthy: 3_000, slowDisk: 10_000 },
   /** An election is usually over within this time. */
   electionMs: 3_000,
   /** Watches return to the preferred member once it has been healthy for this long. */
@@ -76,7 +79,7 @@ export const streamLimits = {
   separationMs: 30_000,
 } as const;
 
-/** The limit for a watch response that is buffered for several watchers, and for the backlog of a client that shares. */
+/** Limits a watch response that is buffered for several watchers, and the backlog of a client that shares. */
 export function watchBufferBytes(budgetBytes: number): number {
   return Math.min(16 * mib, budgetBytes / 16);
 }

@@ -57,16 +57,22 @@ export class SharedRenewals {
 export function keepAliveMethod({ pool, intervalMs, identify, authorize }: RenewalDeps): ServiceMethod {
   const renewals = new SharedRenewals(pool.clock, intervalMs);
   return streaming({ ...LeaseKeepAlive, response: encoded }, (call) => {
-    const { session, metadata: own } = identify(call);
-    const identity = formatIdentity(own);
+    const { session, metadata: given } = identify(call);
     const { path, memory } = call;
-    serveRenewals(call, (request) =>
-      renewals.renew(`${request.id} ${identity}`, async () => {
+    // During an election, a member rejects a new call that requires a leader, but keeps an open stream.
+    const waiting = given.filter(([name]) => name !== "hasleader");
+    const [givenIdentity, waitingIdentity] = [formatIdentity(given), formatIdentity(waiting)];
+    let isEstablished = pool.fit.length > 0;
+    serveRenewals(call, async (request) => {
+      const [own, identity] = isEstablished ? [waiting, waitingIdentity] : [given, givenIdentity];
+      const response = await renewals.renew(`${request.id} ${identity}`, async () => {
         const metadata = authorize === undefined ? own : [...own, ...(await authorize())];
         const message = LeaseKeepAlive.request.encode(request);
         return callMember(pool, { path, message, session, metadata, memory, isShared: true });
-      }),
-    );
+      });
+      isEstablished = true;
+      return response;
+    });
   });
 }
 

@@ -43,6 +43,15 @@ interface Candidate {
   readonly tieBreaker: number;
 }
 
+type Condition = Pick<Candidate, "health" | "impairment">;
+
+/** A member with a slow disk is no better than one that lags, as it may be the next to lag. */
+export function isClearlyBetter(other: Condition, than: Condition): boolean {
+  if (other.health !== "fit") return false;
+  if (other.impairment < than.impairment) return true;
+  return than.health === "behind" ? other.impairment === 0 : than.health !== "fit";
+}
+
 /** Picks among the healthiest candidates one that is near. */
 export function choose<C extends Candidate>(candidates: readonly C[], spillStreams: number = upstreamLimits.spillStreams): C | undefined {
   const usable = candidates.filter(({ health }) => health !== "unfit");

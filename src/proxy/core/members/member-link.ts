@@ -107,6 +107,7 @@ export class MemberLink implements MemberConnection {
         // The member is well and this connection is alive, so it is only busy.
         return healthy.upstream === this.upstream && !this.isSilent ? this : healthy;
       },
+      confirmLeaving: (limit) => this.#confirmLeaving(limit),
       onClosed() {},
     });
   }
@@ -198,6 +199,16 @@ export class MemberLink implements MemberConnection {
     if (!isKept) this.connection.destroy(reason);
     this.connection.leave(reason);
     if (isKept) this.monitor.cancelAll();
+  }
+
+  /** Members that are slow together recover at different moments, so one response from another proves little. */
+  async #confirmLeaving(limit: CallLimit): Promise<boolean> {
+    const { upstream } = this;
+    const { silent, stalled } = upstreamLimits.worseMs;
+    await limit.pause(silent);
+    if (this.isSilent) return true;
+    if (upstream.worseMs > 0) await limit.pause(Math.ceil(stalled - upstream.worseMs) + 1);
+    return upstream.health !== "fit" && upstream.worseMs >= stalled;
   }
 
   #noteFailedProbe(): void {

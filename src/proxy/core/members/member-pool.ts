@@ -271,6 +271,7 @@ export class MemberPool {
 
   #changed(): void {
     if (this.#isStopped) return;
+    for (const upstream of this.#upstreams) upstream.compareWith(this.#upstreams);
     const states = this.#upstreams
       .map(({ health, impairment, state, failure }) => [
         health,

@@ -30,6 +30,8 @@ export interface Member {
   readonly health: Health;
   /** See `rateImpairment`. An impaired member is used only while no other is better. */
   readonly impairment: number;
+  /** For how long another member has been clearly better without a break; 0 if none is. */
+  readonly worseMs: number;
   readonly canPush: boolean;
   /** It reports itself that it has no leader or makes no progress. */
   readonly reportsFailure: boolean;

@@ -9,7 +9,7 @@ import {
 import type { MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import { pushLimits } from "../../../wire/http/index.ts";
 import { upstreamLimits } from "../limits.ts";
-import { classifyHealth, type Health, type MemberReport } from "./classify-health.ts";
+import { classifyHealth, type Health, isClearlyBetter, type MemberReport } from "./classify-health.ts";
 import type { Member, UpstreamDeps } from "./member.ts";
 import { MemberDialer } from "./member-dialer.ts";
 import type { MemberLink } from "./member-link.ts";
@@ -57,7 +57,7 @@ export class Upstream implements Member {
   #pollTimer: Timer | undefined;
   #review: Timer | undefined;
   #changedMs: MonotonicMs = 0;
-  #unhealthySinceMs: MonotonicMs | undefined;
+  #worseSinceMs: MonotonicMs | undefined;
 
   constructor(urls: readonly string[], deps: UpstreamDeps, pool: UpstreamPool) {
     this.urls = urls;
@@ -127,6 +127,10 @@ export class Upstream implements Member {
     return this.health === "fit" && this.impairment === 0 ? this.#deps.clock.monotonicMs() - this.#changedMs : 0;
   }
 
+  get worseMs(): number {
+    return this.#worseSinceMs === undefined ? 0 : this.#deps.clock.monotonicMs() - this.#worseSinceMs;
+  }
+
   get openStreams(): number {
     return this.dialer.links.reduce((sum, { connection }) => sum + connection.openStreams, 0);
   }
@@ -143,6 +147,12 @@ export class Upstream implements Member {
     if (link === undefined || !(await link.makesProgress())) return undefined;
     this.#isStalled = false;
     return link;
+  }
+
+  /** Call this whenever the state of any member has changed. */
+  compareWith(members: readonly Member[]): void {
+    const isWorse = members.some((other) => isClearlyBetter(other, this));
+    this.#worseSinceMs = isWorse ? (this.#worseSinceMs ?? this.#deps.clock.monotonicMs()) : undefined;
   }
 
   markLearner(): void {
@@ -274,14 +284,13 @@ export class Upstream implements Member {
     const { clock } = this.#deps;
     const { health } = this;
     const isSettled = health === "unfit" ? this.movables.size === 0 : health === "fit" && this.impairment === 0;
-    this.#unhealthySinceMs = isSettled ? undefined : (this.#unhealthySinceMs ?? clock.monotonicMs());
     if (isSettled) return;
     this.#review ??= clock.after(upstreamLimits.pollMs, () => {
       this.#review = undefined;
       this.#changed();
       if (this.#isStalled || this.health === "silent") void this.checkProgress();
-      const sinceMs = this.#unhealthySinceMs;
-      if (sinceMs !== undefined && clock.monotonicMs() - sinceMs >= upstreamLimits.unhealthyMs) this.#moveStreams();
+      const { unhealthy, slowDisk } = upstreamLimits.worseMs;
+      if (this.#isStopped || this.worseMs >= (this.impairment === 1 ? slowDisk : unhealthy)) this.#moveStreams();
     });
   }
 
