@@ -1,5 +1,8 @@
 // Goal: HAProxy and nginx in front of and behind a proxy change nothing for clients, over gRPC and JSON.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { get } from "node:https";
 import { test } from "node:test";
 import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -116,6 +119,14 @@ test("members are reached through HAProxy, with TLS passthrough, and through ngi
     const configuration = nginxServer(nginx, member!.endpoint, issued);
     await startBalancer(t, { program: "nginx", directory, listen: nginx, configuration });
     await check(member!, nginx);
+    // A buffered stream of reports would arrive only at its end, after about a minute.
+    const request = get(`https://${nginx}/cluster?follow`, {
+      ca: await readFile(ca.caFile),
+      signal: AbortSignal.timeout(30_000),
+    });
+    const [reports] = await once(request, "response");
+    assert.match(`${await once(reports, "data")}`, /"canPush":true/);
+    reports.destroy();
   });
 });
 

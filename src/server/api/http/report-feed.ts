@@ -17,7 +17,8 @@ const readOverdueMs = 2_000;
 /** A slice is counted and not timed, because the sockets are written after it. */
 const linesPerSlice = 128;
 
-const headers = { "Content-Type": "application/json", "Cache-Control": "no-store" };
+/** Without the last field, nginx would hold the lines back until its buffer is full. */
+const headers = { "Content-Type": "application/json", "Cache-Control": "no-store", "X-Accel-Buffering": "no" };
 const heartbeat = Buffer.from("\n");
 
 interface FeedDeps {
