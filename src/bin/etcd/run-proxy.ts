@@ -104,6 +104,8 @@ async function serve(
   const certs = settings.autoRenewCerts ? await import("../../server/certs/index.ts") : undefined;
   const proxy = new ClusterProxy(options, deps);
   exportConditions(metrics.etcd, { catalog: proxyConditionCatalog, list: () => proxy.listConditions() });
+  // Upstream's alert etcdNoLeader also selects proxies. Each condition means that no member with a leader is in reach.
+  metrics.etcd.etcd_server_has_leader.readFrom(() => Number(proxy.listConditions().length === 0));
   const listeners = await listen(settings, { proxy, tls, clock, limiters, sockets });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();

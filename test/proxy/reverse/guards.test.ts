@@ -54,6 +54,7 @@ test("a proxy treats names of Object's properties as unknown methods, and forwar
   assert.equal(await statusOfRaw(metrics, { line: "POST /v3/kv/put", body: put }), 404);
   assert.equal(await statusOfRaw(metrics, { line: "GET /health" }), 200);
   const page = await (await fetch(`http://${metrics}/metrics`)).text();
+  assert.match(page, /^etcd_server_has_leader 1$/m);
   assert.match(page, /^etcd_server_internal_errors_total 0$/m);
   assert.match(page, /^etcd_proxy_requests_total\{method="OTHER"\} 1$/m);
   // The upgrade is declined, and the body arrives.
