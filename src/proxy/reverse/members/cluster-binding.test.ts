@@ -134,3 +134,17 @@ test("the list of a member that lags does not replace a newer one", () => {
   assert.equal(judge({ ...first, memberId: 12n }), "accepted");
   assert.equal(binding.known.clientUrls.length, 4);
 });
+
+test("a failed save is repeated with the next report", async () => {
+  const clock = new ManualClock();
+  let saves = 0;
+  const save = async (): Promise<void> => {
+    if (++saves === 1) throw new Error("ENOSPC");
+  };
+  const binding = new ClusterBinding({ clock, logger, save }, undefined);
+  for (const expected of [1, 2, 2]) {
+    binding.judge(first, first.members[0]!.clientUrls);
+    await clock.yield();
+    assert.equal(saves, expected);
+  }
+});

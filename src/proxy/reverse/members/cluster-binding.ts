@@ -40,6 +40,7 @@ export class ClusterBinding {
   #leaderlessSinceMs: MonotonicMs | undefined;
   #saved: string;
   #isSaving = false;
+  #hasSaveFailed = false;
 
   constructor(deps: BindingDeps, known: KnownCluster | undefined) {
     this.#deps = deps;
@@ -152,15 +153,19 @@ export class ClusterBinding {
     void this.#save();
   }
 
-  /** One write at a time, so that an older state never replaces a newer one. */
+  /** One write at a time, so that an older state never replaces a newer one. The next report repeats a failed one. */
   async #save(): Promise<void> {
     if (this.#isSaving) return;
     this.#isSaving = true;
-    while (this.#saved !== encodeKnownCluster(this.#known)) {
-      this.#saved = encodeKnownCluster(this.#known);
-      await this.#deps.save(this.#known).catch((error: unknown) => {
-        this.#deps.logger.error("cannot save the list of members", { error: String(error) });
-      });
+    try {
+      while (this.#saved !== encodeKnownCluster(this.#known)) {
+        const known = this.#known;
+        await this.#deps.save(known);
+        [this.#saved, this.#hasSaveFailed] = [encodeKnownCluster(known), false];
+      }
+    } catch (error) {
+      if (!this.#hasSaveFailed) this.#deps.logger.error("cannot save the list of members", { error: String(error) });
+      this.#hasSaveFailed = true;
     }
     this.#isSaving = false;
   }
