@@ -60,6 +60,8 @@ export interface ClusterReport {
   readonly trustDigest?: string;
   /** A cancelled Lock or Campaign keeps a key that another call shares. Releases up to 1.2 delete it. */
   readonly keepsSharedCandidates?: boolean;
+  /** Proxies must then serve nothing from their caches. Releases up to 1.2 do not report it. */
+  readonly isAuthEnabled?: boolean;
   /** `committed` and `applied` are raft log indexes. */
   readonly committed: number;
   readonly applied: number;
@@ -91,6 +93,7 @@ export function decodeClusterReport(text: string): ClusterReport {
     ...(Array.isArray(report.alarms) && { alarms: report.alarms.map(String) }),
     ...(typeof report.trustDigest === "string" && { trustDigest: report.trustDigest }),
     ...(report.keepsSharedCandidates === true && { keepsSharedCandidates: true }),
+    ...(report.isAuthEnabled === true && { isAuthEnabled: true }),
     committed: parseCount(report.committed),
     applied: parseCount(report.applied),
     revision: parseCount(report.revision),

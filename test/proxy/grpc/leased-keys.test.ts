@@ -125,3 +125,14 @@ test("a proxy that is killed loses its keys with its lease, and one that stops r
   await next.process.stop();
   assert.equal(await owners(), 0);
 });
+
+test("an owned key needs a login once authentication is enabled", async (t) => {
+  const { client, owns } = await setUp(t, []);
+  const { UserAdd, UserGrantRole, AuthEnable } = services["etcdserverpb.Auth"];
+  await client.request(UserAdd, UserAdd.request.create({ name: "root", password: "pw" }));
+  await client.request(UserGrantRole, UserGrantRole.request.create({ user: "root", role: "root" }));
+  await write(client, "k", "secret");
+  await owns("k");
+  await client.request(AuthEnable, AuthEnable.request.create());
+  await assert.rejects(read(client, "k"), /user name is empty/);
+});

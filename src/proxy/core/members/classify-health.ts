@@ -12,6 +12,7 @@ export interface MemberReport {
   readonly applied: number;
   /** For these, see `ClusterReport`. */
   readonly isStalled?: boolean;
+  readonly isAuthEnabled?: boolean;
   readonly compactRevision?: number;
   readonly impairment?: number;
   readonly alarms?: readonly string[];
@@ -53,7 +54,10 @@ export function isClearlyBetter(other: Condition, than: Condition): boolean {
 }
 
 /** Picks among the healthiest candidates one that is near. */
-export function choose<C extends Candidate>(candidates: readonly C[], spillStreams: number = upstreamLimits.spillStreams): C | undefined {
+export function choose<C extends Candidate>(
+  candidates: readonly C[],
+  spillStreams: number = upstreamLimits.spillStreams,
+): C | undefined {
   const usable = candidates.filter(({ health }) => health !== "unfit");
   const healthy = keepLowest(
     keepLowest(usable, ({ health }) => order.indexOf(health)),

@@ -139,6 +139,11 @@ export class Cluster {
     };
   };
 
+  /** Whether a cache may serve this call. Only members can check permissions. */
+  isCacheable({ metadata }: ServerCall): boolean {
+    return listCredentials(metadata).length === 0 && !this.pool.upstreams.some(({ state }) => state?.isAuthEnabled);
+  }
+
   /** The client's credentials, deadline and memory, for a call to the cluster. */
   optionsFor(call: ServerCall): ForwardOptions {
     const timeoutMs = call.deadlineMs && call.deadlineMs - this.#deps.clock.monotonicMs();

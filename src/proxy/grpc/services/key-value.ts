@@ -4,7 +4,6 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import type { LargeMessage, ServerCall } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb, ProtobufError, services } from "../../../wire/protobuf/index.ts";
-import { listCredentials } from "../../core/index.ts";
 import type { Cluster, ForwardOptions } from "../cluster/cluster.ts";
 import { readRevision } from "../cluster/latest-header.ts";
 import { proxyLimits } from "../limits.ts";
@@ -89,8 +88,7 @@ export class KeyValue {
     const request = tryDecode(message, RangeRequest.decode);
     if (request === undefined) return send();
     if (!request.serializable) return send();
-    // Members check read permissions, so responses to authenticated users are not cached.
-    const id = listCredentials(options.call.metadata).length === 0 ? message.toString("latin1") : undefined;
+    const id = this.#deps.cluster.isCacheable(options.call) ? message.toString("latin1") : undefined;
     const known = id === undefined ? undefined : this.#cache.get(id);
     const { metrics } = this.#deps;
     if (known !== undefined && !this.#isOutdated(known)) {

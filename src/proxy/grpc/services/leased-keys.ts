@@ -10,6 +10,7 @@ import { tryDecode } from "./key-value.ts";
 import { type OwnedKeys, revocation } from "./owned-keys.ts";
 
 const { Range, Put, DeleteRange, Txn } = services["etcdserverpb.KV"];
+const { AuthEnable } = services["etcdserverpb.Auth"];
 const { Compare, CompareResult, CompareTarget, PutRequest, RangeRequest, RequestOp, TxnRequest, TxnResponse } =
   etcdserverpb;
 type RequestOp = etcdserverpb.RequestOp;
@@ -37,6 +38,8 @@ export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forwar
       const known = request && (await owned.serveRead(request, call));
       return known ?? forward(path, message, call);
     }
+    // Afterwards the proxy may neither serve its keys nor revoke its lease.
+    if (path === AuthEnable.path) await owned.releaseAll();
     const operation = decodeOperation(path, message);
     if (operation === undefined) return forward(path, message, call);
     const written = listWrites([operation]);

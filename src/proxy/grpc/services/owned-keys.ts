@@ -4,9 +4,15 @@
 // expires.
 
 import { Namespace } from "../../../client/namespace/index.ts";
-import { type Clock, copyUnpooled, type Logger, type MonotonicMs } from "../../../platform/base/index.ts";
+import {
+  type Clock,
+  copyUnpooled,
+  errorMessage,
+  etcdErrors,
+  type Logger,
+  type MonotonicMs,
+} from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
-import { listCredentials } from "../../core/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Forward } from "./forwarding.ts";
@@ -102,6 +108,11 @@ export class OwnedKeys {
   /** Releases all keys, if the cluster can be reached in time. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    await this.releaseAll();
+  }
+
+  /** Like `stop`, but acquiring starts again after a pause. */
+  async releaseAll(): Promise<void> {
     if (this.#session !== undefined) await this.#end(this.#session);
   }
 
@@ -110,8 +121,7 @@ export class OwnedKeys {
     const { clock, cluster } = this.#deps;
     const session = this.#session;
     if (session === undefined || clock.monotonicMs() >= session.validUntilMs) return undefined;
-    // Only members can check permissions, so a read with credentials is never served locally.
-    if (!isPlain(request) || listCredentials(call.metadata).length > 0) return undefined;
+    if (!isPlain(request) || !cluster.isCacheable(call)) return undefined;
     const id = toId(request.key);
     const owned = this.#keys.get(id);
     if (owned !== undefined) {
@@ -247,8 +257,9 @@ export class OwnedKeys {
       const { ttl } = await cluster.call(LeaseKeepAlive, request, { timeoutMs: ownedMs });
       if (ttl > 0n) session.validUntilMs = sentMs + ownedMs;
       else await this.#end(session);
-    } catch {
-      if (clock.monotonicMs() >= session.validUntilMs) await this.#end(session);
+    } catch (error) {
+      const needsLogin = errorMessage(error) === etcdErrors.UserEmpty.message;
+      if (needsLogin || clock.monotonicMs() >= session.validUntilMs) await this.#end(session);
     }
     clock.after(renewalMs, () => void this.#renew(session));
   }

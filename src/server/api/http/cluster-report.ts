@@ -21,6 +21,7 @@ export async function reportCluster(
     compactRevision: Math.max(0, member.status.compactRevision),
     // A restored CA lacks the newer certificates, so proxies have to confirm theirs again.
     ...(trustDigest !== undefined && { trustDigest: `${trustDigest}-${restoredAtMs}` }),
+    ...(users.isAuthEnabled && { isAuthEnabled: true }),
     committed: raft.committedIndex,
     applied: raft.appliedIndex,
     revision: member.header().revision,
