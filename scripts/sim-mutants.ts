@@ -37,6 +37,7 @@ async function runSeeds(mutant: Mutant, seeds: readonly string[]): Promise<Verdi
     mutant.simulation === "replicas"
       ? ["test/sim/replicas/run.ts", "--minutes", "Infinity"]
       : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
+  if (mutant.simulation === "proxies") simulation.push("--proxies");
   const run = ["--import", "./test/sim/mutants/load-mutant.ts", ...simulation, ...seeds];
   const env = { ...process.env, MUTANT: mutant.name };
   const child = spawn(process.execPath, run, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });

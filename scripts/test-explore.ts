@@ -54,6 +54,7 @@ const simulations = [
   simulate("sim", clusterRuns),
   simulate("sim", [...clusterRuns, "--damage"]),
   simulate("sim", [...clusterRuns, "--disaster"]),
+  simulate("sim", [...clusterRuns, "--proxies"]),
   simulate("sim:replicas", ["--minutes", "0.25"]),
 ];
 const seededFiles = (): string[] => findTestFiles(root).filter((path) => usesSeed(root, path));

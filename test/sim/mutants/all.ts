@@ -18,6 +18,7 @@ import { namesOfParents } from "./names-of-parents.ts";
 import { ownSnapshotWithoutConfiguration } from "./own-snapshot-without-configuration.ts";
 import { predictsPages } from "./predicts-pages.ts";
 import { proposesAgain } from "./proposes-again.ts";
+import { proxyMutants } from "./proxies.ts";
 import { rangesWithoutClient, rangesWithoutLimit } from "./ranges-without-limit.ts";
 import { readsBeforeApplied } from "./reads-before-applied.ts";
 import { readsBeforeFirstCommit } from "./reads-before-first-commit.ts";
@@ -85,4 +86,5 @@ export const allMutants: readonly Mutant[] = [
   skipsDeepTxn,
   rangesWithoutLimit,
   rangesWithoutClient,
+  ...proxyMutants,
 ];

@@ -14,7 +14,7 @@ export interface Mutant extends Mutation {
   /** Other code that would compensate for the bug, and is removed too. */
   readonly also?: readonly Mutation[];
   /** Which simulation must find it. @default "cluster" */
-  readonly simulation?: "cluster" | "replicas";
+  readonly simulation?: "cluster" | "replicas" | "proxies";
   /** Number of runs in which it must be found. */
   readonly seeds: number;
 }

@@ -1,0 +1,160 @@
+// Fixed scenarios in the simulated world, for what random runs are too short or too small for.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { Accounts } from "./accounts.ts";
+import { CheckedStream } from "./checked-stream.ts";
+import { Members, memberUrls } from "./members.ts";
+import type { Load } from "./plan.ts";
+import { SimulatedProxy } from "./proxy.ts";
+import { Route } from "./route.ts";
+import { World } from "./world.ts";
+
+async function startCluster(world: World) {
+  const members = new Members(world);
+  await members.startAll();
+  const admin = new Route(world, "direct", memberUrls);
+  const accounts = new Accounts(admin);
+  const streams: CheckedStream[] = [];
+  if (world.has("users")) await accounts.create();
+  return {
+    ...{ world, members, admin, accounts },
+    countWatchers: () => members.countWatchers().reduce((sum, count) => sum + count),
+    async addProxy(kind: "reverse" | "grpc", name: string = kind) {
+      const route = new Route(world, kind, [new SimulatedProxy(world, kind, name).url]);
+      await world.loop.sleep(500);
+      return route;
+    },
+    async watch(route: Route, keys: readonly string[], startRevision = 0n) {
+      const login = await accounts.logIn("reader");
+      const stream = new CheckedStream(await route.connect(), {
+        route,
+        members,
+        accounts,
+        login,
+        name: `watch${streams.length}`,
+      });
+      for (const key of keys) stream.create({ key: Buffer.from(key), startRevision });
+      streams.push(stream);
+      return stream;
+    },
+    /** Writes once a second. All streams must stay open and get their events. */
+    async write(seconds: number, value = "") {
+      for (let n = 0; n < seconds; n++) {
+        await admin.retry(() => admin.library.put("common", value));
+        await world.loop.sleep(1_000);
+        for (const stream of streams) stream.checkDelays();
+      }
+      assert.ok(streams.every(({ isOpen }) => isOpen));
+    },
+  };
+}
+
+async function simulate(loads: Load[], story: (site: Awaited<ReturnType<typeof startCluster>>) => Promise<void>) {
+  const world = new World(1, { plan: { loads, faults: [] } });
+  await world.run(async () => story(await startCluster(world)));
+  assert.ifError(world.error);
+}
+
+test("after a rolling restart, the watches of a fleet return to their members without an error", () =>
+  simulate([], async ({ world, members, addProxy, watch, write }) => {
+    for (let n = 0; n < 12; n++) {
+      const route = await addProxy(n < 9 ? "reverse" : "grpc", `proxy${n}`);
+      for (const keys of [["common"], ["common", "quiet"], ["own"]]) await watch(route, keys);
+    }
+    await write(1);
+    const before = members.countWatchers();
+    assert.ok(before.every((count) => count > 0));
+    for (const machine of members.machines) {
+      world.note("member");
+      await members.stop(machine);
+      await members.startAll();
+      await write(8);
+    }
+    assert.equal(members.countWatchers()[2], 0);
+    await write(65);
+    assert.deepEqual(members.countWatchers(), before);
+  }));
+
+test("a watch whose token has expired stays where it is", () =>
+  simulate(["users", "expiring tokens"], async ({ world, members, addProxy, watch, write }) => {
+    const route = await addProxy("reverse");
+    const first = await watch(route, ["common"]);
+    await write(1);
+    const preferred = members.countWatchers().indexOf(1);
+    world.note("member");
+    await members.stop(members.machines[preferred]!);
+    await members.startAll();
+    await write(100);
+    assert.deepEqual([first.model.watchers.size, members.countWatchers()[preferred]], [1, 0]);
+  }));
+
+test("a quiet watch survives a compaction and a failover beside a watch from the far future", () =>
+  simulate([], async ({ world, members, admin, addProxy, watch, write }) => {
+    const stream = await watch(await addProxy("reverse"), ["quiet"]);
+    stream.create({ key: Buffer.from("common"), startRevision: 2n ** 63n - 1n });
+    await write(3);
+    await admin.library.maintenance.compact(members.revision);
+    await write(1);
+    world.note("member");
+    await members.stop(members.machines[members.countWatchers().indexOf(2)]!);
+    await write(3);
+    assert.equal(stream.model.watchers.size, 2);
+  }));
+
+for (const kind of ["reverse", "grpc"] as const) {
+  test(`${kind} proxy: a watch is shared between streams that also have others, without any write`, () =>
+    simulate([], async ({ world, members, addProxy, watch, write, countWatchers }) => {
+      const route = await addProxy(kind);
+      await Promise.all(
+        Array.from({ length: 20 }, (_, n) => watch(route, [`own${n}`, "common"], BigInt(members.revision + 1))),
+      );
+      await world.loop.sleep(500);
+      assert.equal(countWatchers(), 21);
+      await write(7);
+    }));
+
+  test(`${kind} proxy: a client that stops reading delays no other, and shares again when it has caught up`, () =>
+    simulate(["small budget"], async ({ addProxy, watch, write, countWatchers }) => {
+      const route = await addProxy(kind);
+      const [slow] = [await watch(route, ["common"]), await watch(route, ["common"])];
+      slow.setPaused(true);
+      await write(25, "x".repeat(150_000));
+      assert.equal(countWatchers(), 2);
+      slow.setPaused(false);
+      await write(31);
+      assert.equal(countWatchers(), 1);
+    }));
+
+  test(`${kind} proxy: a read-only transaction leaves a silent member`, () =>
+    simulate([], async ({ world, members, addProxy }) => {
+      const { Txn } = services["etcdserverpb.KV"];
+      const connection = await (await addProxy(kind)).connect();
+      const read = etcdserverpb.RequestOp.create({
+        requestRange: etcdserverpb.RangeRequest.create({ key: Buffer.from("k") }),
+      });
+      const findMember = () =>
+        new Promise<bigint>((resolve, reject) => {
+          const call = connection.call(Txn, [], {
+            onResponse: ({ header }) => resolve(header!.memberId),
+            onEnd: reject,
+          });
+          call.send(Txn.request.create({ success: [read] }));
+          call.finish();
+        });
+      const used = await findMember();
+      world.streams.conditions.set(memberUrls[members.machines.findIndex(({ id }) => id === used)]!, {
+        isSilent: true,
+      });
+      assert.notEqual(await world.requireService("the transaction", findMember()), used);
+    }));
+}
+
+test("the gRPC proxy's cache serves no anonymous read once members report authentication", () =>
+  simulate([], async ({ world, accounts, addProxy }) => {
+    const { library } = await addProxy("grpc");
+    await library.get("k", { serializable: true });
+    await accounts.create();
+    await world.loop.sleep(300);
+    await assert.rejects(library.get("k", { serializable: true }), /user name is empty/);
+  }));
