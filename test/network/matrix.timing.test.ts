@@ -1,4 +1,4 @@
 import { test } from "node:test";
 import { runMatrix } from "./matrix.ts";
 
-test("clients of members and of proxies are served through every network fault", { concurrency: 2 }, runMatrix);
+test("clients of members and of proxies are served through network faults", { concurrency: 2 }, runMatrix);

@@ -1,5 +1,5 @@
-// Each network fault, on the leader and on a follower, with and without users: see docs/testing/network.md.
-// FAULTS=REGEXP selects rows by their names.
+// Network faults on the leader or a follower, with or without users: see docs/testing/network.md.
+// FAULTS=REGEXP selects other rows by their names.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -13,7 +13,18 @@ import { faults } from "./faults.ts";
 import { type ApplicationReport, type RowOptions, runRow } from "./row.ts";
 import { startSite } from "./site.ts";
 
-const selected = new RegExp(process.env.FAULTS ?? "");
+/** What the simulation leaves out: the kernel's TCP, DNS, TLS, JSON and the Go client. */
+const defaultRows = [
+  "silent host, leader, with users",
+  "partition, follower, with users",
+  "forgotten NAT entries, follower, with users",
+  "slow DNS, leader, with users",
+  "bandwidth, leader, without users",
+  "loss, follower, without users",
+  "outbound partition, leader, without users",
+  "lost site, follower, without users",
+];
+const selected = new RegExp(process.env.FAULTS ?? `^(${defaultRows.join("|")})$`);
 const stallMsMax = 5_000;
 
 /** Runs the rows as subtests of `t`, which should allow a concurrency of 2: the two sites mostly wait. */
