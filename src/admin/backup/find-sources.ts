@@ -61,7 +61,7 @@ export async function* findSources(
   const clusterIds = new Set<string | undefined>();
   for (const endpoint of endpoints) {
     if (signal.aborted) break;
-    const source = await probe(target.connect, endpoint, signal);
+    const source = await probeSource(target.connect, endpoint, signal);
     const { view } = source;
     if (!configured.includes(endpoint)) {
       if (!clusterIds.has(view?.clusterId) && !isRelated(view, { remembered, recorded })) continue;
@@ -149,7 +149,11 @@ function isRelated(view: ClusterView | undefined, { remembered, recorded }: Know
   return view.members.length > 1 && view.members.every(isKnown);
 }
 
-async function probe({ clientOptions, options }: ConnectOptions, endpoint: string, signal: AbortSignal) {
+export async function probeSource(
+  { clientOptions, options }: ConnectOptions,
+  endpoint: string,
+  signal: AbortSignal,
+): Promise<Source> {
   const own: ClientOptions = {
     ...clientOptions,
     endpoints: [endpoint],

@@ -11,12 +11,13 @@ import type { Reporter } from "../reporter.ts";
 import { mayQueryAuth, queryAuth } from "./auth-state.ts";
 import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
 import { Copier } from "./copier.ts";
-import { describeBreak, findSources, ignoreClientError, queryView, type Source } from "./find-sources.ts";
+import { describeBreak, findSources, ignoreClientError, queryView } from "./find-sources.ts";
 import { InterimBackups } from "./interim-backups.ts";
 import { backupRetryMsMax, copyChangesEveryMs, retryMs } from "./limits.ts";
 import { type BackupOptions, rethrowAsFailedBackup, saveBackup } from "./make-backup.ts";
 import { RecorderStatus } from "./recorder-status.ts";
 import { findResumePosition } from "./resume-position.ts";
+import { type SelectedSource, SourceSelector } from "./source-selector.ts";
 import { readClusterState, recallCluster, recorderLockName } from "./state-files.ts";
 import { GapError, WatchSession } from "./watch-session.ts";
 
@@ -67,9 +68,8 @@ class Recorder {
   readonly #options: FollowOptions;
   readonly #status: RecorderStatus;
   readonly #interim: InterimBackups;
+  readonly #sources = new SourceSelector();
   #waitMs: number = retryMs.first;
-  /** The endpoint whose watch has failed last, which is used only if no other has a quorum. */
-  #failedEndpoint: string | undefined;
   /** The last failure, which is remembered so that its repetitions are not reported. */
   #failure: string | undefined;
   /** Whether the recording has made no progress since the last gap. */
@@ -96,6 +96,7 @@ class Recorder {
       }
     } finally {
       clearInterval(copying);
+      this.#sources.reset();
       await this.#interim.waitUntilIdle();
       await this.#status.update({ isStopped: true });
     }
@@ -109,13 +110,15 @@ class Recorder {
       const backup = await newestBackup(settings.directory);
       if (backup === undefined) return await this.#backUp({ isNewHistory: false });
       await this.#record(source, backup);
+      this.#sources.reset();
       return 0;
     } catch (error) {
       if (signal.aborted) return 0;
       if (error instanceof GapError) {
         reporter.error(`${error.message}; taking a new backup and recording from there`);
         const isRepeated = this.#isAfterGap;
-        [this.#isAfterGap, this.#failedEndpoint] = [true, undefined];
+        this.#isAfterGap = true;
+        this.#sources.reset();
         const waitMsMax = await this.#backUp({ isNewHistory: true });
         // Back off if gaps repeat, because backups in a tight loop would soon cause all older ones to be pruned.
         return isRepeated ? backupRetryMsMax : waitMsMax;
@@ -158,21 +161,20 @@ class Recorder {
    * Returns a member that has just served a linearizable read, and thus has all earlier commits.
    * @throws {Error} with the reason for every endpoint
    */
-  async #chooseSource(): Promise<Source> {
+  async #chooseSource(): Promise<SelectedSource> {
     const { settings, signal, findTarget } = this.#options;
     const failures: string[] = [];
-    let failedBefore: Source | undefined;
-    for await (const source of findSources(await findTarget(), { directory: settings.directory, signal })) {
-      if (source.failure !== undefined) failures.push(`${source.endpoint}: ${source.failure}`);
-      else if (source.endpoint === this.#failedEndpoint) failedBefore = source;
-      else return source;
+    const target = await findTarget();
+    for await (const source of findSources(target, { directory: settings.directory, signal })) {
+      if (source.failure === undefined)
+        return this.#sources.select(source, target.connect.clientOptions.endpoints, signal);
+      failures.push(`${source.endpoint}: ${source.failure}`);
     }
-    if (failedBefore === undefined) throw new Error(failures.join("; "));
-    return failedBefore;
+    throw new Error(failures.join("; "));
   }
 
   /** Returns when a later backup takes over, or the signal aborts. @throws {GapError | Error} */
-  async #record({ connect, endpoint, view: firstView }: Source, backup: Backup): Promise<void> {
+  async #record({ connect, endpoint, view: firstView, monitor, avoid }: SelectedSource, backup: Backup): Promise<void> {
     const { settings, clock, reporter, signal } = this.#options;
     const { directory } = settings;
     const { view: before, historySinceMs = 0 } = (await recallCluster(directory)) ?? {};
@@ -191,7 +193,7 @@ class Recorder {
       // The client may have reconnected to a restored cluster. End the session, so that the next one checks for a gap.
       if (describeBreak(view, seen) !== undefined) return true;
       view = seen ?? view;
-      [this.#waitMs, this.#failure, this.#failedEndpoint] = [retryMs.first, undefined, undefined];
+      [this.#waitMs, this.#failure] = [retryMs.first, undefined];
       this.#isAfterGap = false;
       hasAuthStatus ||= await mayQueryAuth(connect.clientOptions);
       const auth = hasAuthStatus ? await queryAuth(client, { ...connect.options, signal }) : undefined;
@@ -201,12 +203,18 @@ class Recorder {
       }
       return isSuperseded(directory, { backup, revision });
     };
+    let stall: ClientError | undefined;
+    const stopMonitoring = monitor((reason) => {
+      stall = reason;
+      client.close();
+    });
     try {
       await new WatchSession({ client, directory, backup, position, clock, signal, onRecording, onProgress }).run();
     } catch (error) {
-      if (!(error instanceof GapError)) this.#failedEndpoint = endpoint;
-      throw error;
+      avoid();
+      throw error instanceof ClientError ? (stall ?? error) : error;
     } finally {
+      stopMonitoring();
       client.close();
     }
   }

@@ -8,7 +8,9 @@ export {
   closedError,
   formatStatusError,
   formatUpstreamError,
-  isRepeatable,
+  type MemberConnection,
+  MemberSelector,
+  notConnectedError,
   Status,
 } from "../policy/index.ts";
 export { Caller } from "./caller.ts";

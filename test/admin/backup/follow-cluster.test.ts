@@ -9,6 +9,7 @@ import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { freeAddress } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ServiceHost } from "../../support/hosts/service-host.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
@@ -60,6 +61,22 @@ test("the other members are used while this machine's is down, and a recovery st
   assert.match(third.stderrText, /as in a recovery; taking a new backup/);
   const { backup, revision } = await choosePoint(place.path, { kind: "latest" });
   assert.deepEqual([backup.revision, revision], [6, 6]);
+});
+
+test("the recorder leaves a member that hangs", async (t) => {
+  await Cluster.with({ members: Array(3).fill({ kind: "appliance" }) }, async (cluster) => {
+    const leader = await cluster.leader();
+    const hanging = cluster.members.find((member) => member !== leader)!;
+    const recording = startRecording(t, { directory: (await BackupPlace.make(t)).path, endpoint: hanging.endpoint });
+    await recording.begun();
+    hanging.suspend();
+    await etcdctl("--endpoints", leader.endpoint, "put", "a", "1");
+    await recording.until(2);
+    hanging.resume();
+    await recording.stop();
+    assert.match(recording.stderrText, /makes no progress/);
+    assert.doesNotMatch(recording.stderrText, /new backup/);
+  });
 });
 
 test("a cluster that was set back under the same ID is noticed, below or above the recorded revision", async (t) => {

@@ -18,8 +18,8 @@ import {
   loadMembership,
 } from "../../../src/store/membership/index.ts";
 import { importStore, planStoreImage } from "../../../src/store/snapshot/index.ts";
-import { numberOf, peerUrlOf } from "./plan.ts";
 import { dirs, type Machine } from "../world/machine.ts";
+import { numberOf, peerUrlOf } from "./plan.ts";
 
 const open = (disk: MemoryDisk) => openSimulatedBackend({ disk, dir: dirs.store, writeBufferBytes: 64 << 10 });
 
