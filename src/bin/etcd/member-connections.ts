@@ -1,5 +1,6 @@
 // How a proxy reaches the members: directly, or through the HTTP proxy that its environment names, as upstream etcd
 // does.
+import { isIP, type LookupFunction, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connectTcp, formatHostPort, parseUrlAddress } from "../../platform/address/index.ts";
 import { type Environment, findTunnelProxy, openTunnel, PlainAgents } from "../../platform/dial/index.ts";
@@ -17,20 +18,34 @@ interface MemberConnections extends Pick<ProxyDeps, "dial" | "transportFor"> {
   readonly dialPeer: PeerDialer;
 }
 
+/** The open HTTP/2 connections that do not go through an HTTP proxy, each with the `host:port` of its URL. */
+type DirectHosts = Map<Socket, string>;
+
 export function memberConnections(tls: ProxyTls, env: Environment): MemberConnections {
   const pooling = { keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMaxMs };
   const plain = new PlainAgents(pooling, env);
   const secure = tls.http1.createAgent(pooling, env);
+  const hosts: DirectHosts = new Map();
   return {
-    dial: (url) => dialMember(url, { tls: tls.http2, env }),
+    dial: (url) => dialMember(url, { tls: tls.http2, env, hosts }),
     transportFor(url) {
-      if (/^(https|unixs):$/.test(url.protocol)) return { agent: secure, host: undefined };
+      const lookup = reuseAddress(hosts, url.host);
+      if (/^(https|unixs):$/.test(url.protocol)) return { agent: secure, host: undefined, lookup };
       const agent = plain.select(url);
       // An HTTP proxy needs the host to route the request to the member.
-      return { agent, host: agent === plain.direct ? undefined : url.host };
+      return { agent, host: agent === plain.direct ? undefined : url.host, lookup };
     },
     dialPeer: peerDialer({ tls: tls.peers, env }).dial,
   };
+}
+
+/** A member's health is only known for the address of an open connection, and slow DNS would delay each websocket. */
+function reuseAddress(hosts: DirectHosts, host: string): LookupFunction | undefined {
+  const address = [...hosts].findLast(([, other]) => other === host)?.[0].remoteAddress;
+  if (address === undefined) return undefined;
+  const family = isIP(address);
+  return (_name, { all }, done) =>
+    queueMicrotask(() => (all ? done(null, [{ address, family }]) : done(null, address, family)));
 }
 
 /** Idle time before the kernel sends TCP keepalive probes. */
@@ -39,7 +54,7 @@ const keepAliveMs = 15_000;
 /** Connects to a client URL of a member. @throws the system's error, or that of TLS */
 async function dialMember(
   url: string,
-  { tls, env }: { readonly tls: TlsDialer; readonly env: Environment },
+  { tls, env, hosts }: { readonly tls: TlsDialer; readonly env: Environment; readonly hosts: DirectHosts },
 ): Promise<Duplex> {
   const parsed = new URL(url);
   const { protocol, pathname, host } = parsed;
@@ -56,9 +71,13 @@ async function dialMember(
     const socket = isSecure ? tls.connect({ ...place, ...through }) : connectTcp(place);
     socket.once(isSecure ? "secureConnect" : "connect", () => {
       socket.setNoDelay(true).setKeepAlive(true, keepAliveMs);
+      if (tunnel === undefined) hosts.set(socket, host);
       resolve(socket);
     });
     socket.once("error", reject);
-    socket.once("close", () => reject(new Error("the connection was closed")));
+    socket.once("close", () => {
+      hosts.delete(socket);
+      reject(new Error("the connection was closed"));
+    });
   });
 }

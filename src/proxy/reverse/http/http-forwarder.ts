@@ -6,7 +6,7 @@ import {
   request as openRequest,
   type RequestOptions,
 } from "node:http";
-import { isIP } from "node:net";
+import { isIP, type LookupFunction } from "node:net";
 import type { Duplex, Readable } from "node:stream";
 import { decideRetry } from "../../../client/policy/index.ts";
 import { parseUrlAddress } from "../../../platform/address/index.ts";
@@ -58,6 +58,7 @@ export interface MemberTransport {
   readonly agent: Agent;
   /** Overrides the Host header. If it is undefined, the client's header is kept. */
   readonly host: string | undefined;
+  readonly lookup?: LookupFunction | undefined;
 }
 
 interface HttpForwarderOptions {
@@ -216,7 +217,7 @@ export class HttpForwarder {
     const place: RequestOptions = url.protocol.startsWith("unix")
       ? { socketPath: `${url.host}${url.pathname}` }
       : parseUrlAddress(url);
-    const { agent, host } = this.#options.transportFor(url);
+    const { agent, host, lookup } = this.#options.transportFor(url);
     // What has silenced or closed a member's HTTP/2 connection has probably done the same to the idle ones here.
     if (this.#lastLinks.getOrInsert(upstream, link) !== link) {
       this.#lastLinks.set(upstream, link);
@@ -227,6 +228,7 @@ export class HttpForwarder {
       method,
       path: target,
       agent,
+      ...(lookup !== undefined && { lookup }),
       setHost: false,
       // Otherwise Node would verify the member's certificate for the name in the client's Host header.
       ...(isSecure && { servername: place.host && isIP(place.host) === 0 ? place.host : "" }),
