@@ -33,7 +33,7 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
     file: `${watch}/watch-position.ts`,
     find: 'this.#nextRevision > this.#createdRevision ? "current" : "replaying"',
     replace: '"current"',
-    also: [{ file: `${watch}/watch-feed.ts`, find: "kept.position.covers(merged.position)", replace: "true" }],
+    also: [{ file: `${watch}/feed-watches.ts`, find: "kept.position.covers(merged.position)", replace: "true" }],
   },
   {
     name: "streams with different tokens share a feed",
@@ -49,8 +49,8 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
   },
   {
     name: "a failover creates a watch for each watcher",
-    file: `${watch}/watch-feed.ts`,
-    find: "if (watch.watchers.size > 0) this.#create(watch.key, [...watch.watchers]);",
+    file: `${watch}/feed-watches.ts`,
+    find: "if (watch.watchers.size > 0) this.create(watch.key, [...watch.watchers]);",
     replace: "for (const one of [...watch.watchers]) this.create(one);",
   },
   {

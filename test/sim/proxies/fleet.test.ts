@@ -1,6 +1,7 @@
 // Fixed scenarios in the simulated world, for what random runs are too short or too small for.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { streamLimits } from "../../../src/proxy/core/limits.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Accounts } from "./accounts.ts";
 import { CheckedStream } from "./checked-stream.ts";
@@ -100,6 +101,29 @@ test("a quiet watch survives a compaction and a failover beside a watch from the
     await members.stop(members.machines[members.countWatchers().indexOf(2)]!);
     await write(3);
     assert.equal(stream.model.watchers.size, 2);
+  }));
+
+for (const extra of [0, 1]) {
+  const count = streamLimits.movedWatchesMax + extra;
+  test(`a stream with ${count} unique watches shares ${extra === 0 ? "its common one" : "nothing"}`, () =>
+    simulate([], async ({ addProxy, watch, write, countWatchers }) => {
+      const route = await addProxy("reverse");
+      await watch(route, [...Array.from({ length: count }, (_, n) => `own${n}`), "common"]);
+      await watch(route, ["common"]);
+      await write(7);
+      assert.equal(countWatchers(), count + 1 + extra);
+    }));
+}
+
+test("a request that a member might find too large is not sent on a shared stream", () =>
+  simulate([], async ({ addProxy, watch, write, countWatchers }) => {
+    const route = await addProxy("reverse");
+    const [first] = [await watch(route, ["common"]), await watch(route, ["common"])];
+    await write(1);
+    assert.equal(countWatchers(), 1);
+    first.create({ key: Buffer.alloc(streamLimits.sharedRequestBytesMax, "k") });
+    await write(2);
+    assert.equal(countWatchers(), 3);
   }));
 
 for (const kind of ["reverse", "grpc"] as const) {

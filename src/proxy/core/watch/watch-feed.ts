@@ -7,9 +7,9 @@ import { streamLimits, watchBufferBytes } from "../limits.ts";
 import type { MemberLink } from "../members/member-link.ts";
 import { EventDelivery } from "./event-delivery.ts";
 import { type ConnectorDeps, FeedConnector } from "./feed-connector.ts";
+import { FeedWatches, type WatchesObserver } from "./feed-watches.ts";
 import { MemberWatches, type WatchLayer } from "./member-watches.ts";
 import { ProgressRounds } from "./progress-rounds.ts";
-import { WatchPosition } from "./watch-position.ts";
 import { type FeedClient, type FeedWatch, toCreateRequest, type Watcher } from "./watcher.ts";
 
 type Header = etcdserverpb.ResponseHeader;
@@ -32,10 +32,7 @@ export interface MovableClient extends FeedClient {
 }
 
 /** What decides about the moves between feeds. It must not change a feed from within these calls. */
-export interface FeedObserver {
-  /** A watch with this key has caught up, or has advanced since. */
-  onCurrent(key: string): void;
-  onRemoved(key: string): void;
+export interface FeedObserver extends WatchesObserver {
   /** The member has responded to the creation of a spare. */
   onSpare(isAccepted: boolean): void;
   /** Called every `progressMs`. */
@@ -52,9 +49,8 @@ interface FeedOptions {
 }
 
 /**
- * One stream to a member, which is the only source of its clients' responses. So these have the member's order. Each
- * watcher begins with a watch of its own, for which the member checks permissions and replays history, and identical
- * watches are merged once they have caught up. After a failure, each watch is created once at another member.
+ * One stream to a member, which is the only source of its clients' responses. So these have the member's order. After
+ * a failure, each watch is created once at another member.
  */
 export class WatchFeed {
   readonly caller: Caller;
@@ -69,12 +65,7 @@ export class WatchFeed {
   readonly #observer: FeedObserver;
   readonly #connector: FeedConnector;
   readonly #delivery = new EventDelivery(this);
-  /** In the order of their creation, which is also the order of their confirmations. */
-  readonly #watches = new Set<FeedWatch>();
-  /** For each key, the watch into which others are merged. */
-  readonly #current = new Map<string, FeedWatch>();
-  /** See `#replaceFuture`. */
-  readonly #future = new Set<FeedWatch>();
+  readonly #watches: FeedWatches;
   readonly #fullClients = new Set<FeedClient>();
   #member: MemberWatches<FeedWatch> | undefined;
   #timer: Timer;
@@ -87,6 +78,22 @@ export class WatchFeed {
     this.bufferBytesMax = watchBufferBytes(deps.budget.fullBytes);
     this.#deps = deps;
     this.#observer = observer;
+    this.#watches = new FeedWatches(
+      {
+        readRevision: () => this.header.revision,
+        isCreating: () => this.isCreating,
+        onAdded: (watch) => {
+          assert(!this.#isClosed, "a closed feed gets no watch");
+          this.#member?.create(watch, toCreateRequest(watch));
+        },
+        onDiscarded: (watch) => {
+          this.#delivery.forget(watch);
+          this.#member?.remove(watch);
+        },
+        onShared: (change) => deps.metrics?.shared(change),
+      },
+      observer,
+    );
     this.progress = new ProgressRounds(
       deps.pool.clock,
       () => !this.#isPaused && this.#member?.requestProgress() === true,
@@ -102,7 +109,7 @@ export class WatchFeed {
   }
 
   get size(): number {
-    return this.#watches.size;
+    return this.#watches.all.size;
   }
 
   /** Whether it delivers events as they come. */
@@ -129,22 +136,19 @@ export class WatchFeed {
   }
 
   create(watcher: Watcher): void {
-    this.#create(watcher.key, [watcher]);
+    this.#watches.create(watcher.key, [watcher]);
   }
 
   /** Asks the member to cancel a watch that serves only this watcher. @returns false if there is no such watch */
   requestCancel({ watch }: Watcher): boolean {
     if (watch?.watchers.size !== 1 || this.#member?.isConfirmed(watch) !== true) return false;
-    watch.isCanceling = true;
-    this.#unlist(watch);
+    this.#watches.noteCanceling(watch);
     this.#member.requestCancel(watch);
     return true;
   }
 
   release(watcher: Watcher): void {
-    const { watch } = watcher;
-    this.#assign(watcher, undefined);
-    if (watch?.watchers.size === 0) this.discard(watch);
+    this.#watches.release(watcher);
   }
 
   /** The feed waits only if all its clients are full. */
@@ -158,18 +162,13 @@ export class WatchFeed {
 
   // For moves
 
-  /** Creates a spare watch for each of these keys that has no watch here. */
   prepare(keys: Iterable<string>): void {
-    for (const key of keys) if (!this.#current.has(key)) this.#create(key, []);
+    this.#watches.createSpares(keys);
   }
 
   /** Takes over all clients of the other feed if no event would be lost, and closes that feed. */
   tryAbsorb(source: WatchFeed): boolean {
-    const isCovered = ({ key, position, isCanceling }: FeedWatch): boolean =>
-      !isCanceling && this.#current.get(key)?.position.covers(position) === true;
-    if (!this.isFlowing || !source.isFlowing || !source.#watches.values().every(isCovered)) return false;
-    for (const { key, watchers } of source.#watches)
-      for (const watcher of watchers) this.#assign(watcher, this.#current.get(key));
+    if (!this.isFlowing || !source.isFlowing || !this.#watches.tryAbsorb(source.#watches)) return false;
     for (const client of source.clients) this.clients.add(client);
     source.close();
     for (const client of source.clients) client.onMoved(this);
@@ -178,7 +177,7 @@ export class WatchFeed {
 
   dropSpares(): void {
     if (this.clients.size === 0) this.close();
-    for (const watch of this.#current.values()) if (watch.watchers.size === 0) this.discard(watch);
+    this.#watches.dropSpares();
   }
 
   separateAll(): void {
@@ -195,7 +194,7 @@ export class WatchFeed {
     this.progress.stop();
     this.#member?.close();
     this.#member = undefined;
-    for (const watch of this.#watches) this.discard(watch);
+    for (const watch of this.#watches.all) this.discard(watch);
     this.#observer.onClosed();
   }
 
@@ -209,7 +208,7 @@ export class WatchFeed {
       memory: this.memory,
       layer: this.#deps.layer,
       onCreated: (watch, response) => this.#onCreated(watch, response),
-      onAbandoned: () => this.#replaceFuture(),
+      onAbandoned: () => this.#watches.replaceFuture(),
       onEvents: (watch, events) => this.#delivery.onEvents(watch, events),
       onLarge: (watch, large) => this.#delivery.onLarge(watch, { ...large, stream: member.stream }),
       onNotice: (watch, response) =>
@@ -220,7 +219,7 @@ export class WatchFeed {
       onDrain: () => this.progress.resume(),
     });
     this.#member = member;
-    for (const watch of this.#watches) member.create(watch, toCreateRequest(watch));
+    for (const watch of this.#watches.all) member.create(watch, toCreateRequest(watch));
     this.#updateFlow();
   }
 
@@ -232,21 +231,17 @@ export class WatchFeed {
   onDelivered(watch: FeedWatch, lastRevision: number, count: number): void {
     if (watch.watchers.size > 1) this.#deps.metrics?.repeated((watch.watchers.size - 1) * count);
     watch.position.noteEvents(lastRevision);
-    this.#settle(watch);
+    this.#watches.settle(watch);
   }
 
   discard(watch: FeedWatch): void {
-    this.#watches.delete(watch);
-    this.#future.delete(watch);
-    this.#unlist(watch);
-    this.#delivery.forget(watch);
-    this.#member?.remove(watch);
+    this.#watches.discard(watch);
   }
 
   // The member's responses
 
   #onCreated(watch: FeedWatch, response: Response): void {
-    const { key, position, watchers, isResumed } = watch;
+    const { position, watchers, isResumed } = watch;
     this.#connector.noteAccepted();
     this.header = response.header ?? this.header;
     if (!response.canceled) position.confirm(this.header.revision);
@@ -256,18 +251,18 @@ export class WatchFeed {
     else if (response.compactRevision > 0) this.#onCanceled(watch, { ...response, created: false });
     else if (response.canceled) for (const { client } of watchers) client.onRejected();
     if (response.canceled) this.discard(watch);
-    this.#settle(watch);
+    this.#watches.settle(watch);
     const holdsBackOthers = isResumed || this.isShared || position.startRevision > this.header.revision + 1;
-    if (this.#watches.has(watch) && holdsBackOthers && this.#isInFuture(watch)) this.#future.add(watch);
+    if (holdsBackOthers) this.#watches.markIfFuture(watch);
     // Without events, only progress shows that it has caught up.
-    if (this.#watches.has(watch) && this.#current.get(key) !== watch) this.requestPositions();
-    this.#replaceFuture();
+    if (this.#watches.isUnsettled(watch)) this.requestPositions();
+    this.#watches.replaceFuture();
   }
 
   #onNotification(watch: FeedWatch, response: Response): void {
     for (const watcher of watch.watchers) watcher.client.onNotice(watcher, response);
     watch.position.noteProgress(response.header!.revision);
-    this.#settle(watch);
+    this.#watches.settle(watch);
   }
 
   #onCanceled(watch: FeedWatch, response: Response): void {
@@ -275,7 +270,7 @@ export class WatchFeed {
     // A watcher that is ahead of its watch may need none of the compacted revisions.
     const lowest = Math.max(compactRevision, watch.position.nextRevision + 1, Number(watch.position.startRevision) + 1);
     const ahead = [...watch.watchers].filter(({ nextRevision, state }) => state === "active" && nextRevision >= lowest);
-    if (compactRevision > 0 && ahead.length > 0 && !this.#delivery.isPassing) this.#create(watch.key, ahead);
+    if (compactRevision > 0 && ahead.length > 0 && !this.#delivery.isPassing) this.#watches.create(watch.key, ahead);
     for (const watcher of watch.watchers) watcher.client.onNotice(watcher, response);
     this.discard(watch);
   }
@@ -284,13 +279,13 @@ export class WatchFeed {
     const { hasOrderedProgress } = this.link!.upstream;
     let isComplete = true;
     this.header = header;
-    for (const watch of this.#watches) {
+    for (const watch of this.#watches.all) {
       const { position, isResumed } = watch;
       if (!covers(watch)) isComplete &&= position.state === "requested" && !isResumed;
       else if (hasOrderedProgress) position.noteProgress(header.revision);
       else position.noteClaim(header.revision);
     }
-    for (const watch of this.#watches) this.#settle(watch);
+    for (const watch of this.#watches.all) this.#watches.settle(watch);
     if (!isComplete) this.progress.request();
     this.progress.finish(isComplete ? header : undefined);
   }
@@ -303,76 +298,16 @@ export class WatchFeed {
       message === etcdErrors.NotSupportedForLearner.message;
     this.#member = undefined;
     if (isTransient && this.clients.size > 0 && !this.#delivery.isPassing) {
-      for (const watch of [...this.#watches]) {
-        this.discard(watch);
-        if (watch.watchers.size > 0) this.#create(watch.key, [...watch.watchers]);
-      }
+      this.#watches.recreate();
       this.#connector.reconnect(
         failure,
         link,
-        this.header.revision > 0 || this.#watches.values().some(({ isResumed }) => isResumed),
+        this.header.revision > 0 || this.#watches.all.values().some(({ isResumed }) => isResumed),
       );
     }
     // The cause may be one client's watch.
     else if (this.clients.size > 1) this.separateAll();
     else this.fail(new StatusError(isTransient || kind === "no memory" ? StatusCode.unavailable : code, message));
-  }
-
-  // Watches
-
-  /** Creates a watch at the lowest position of these watchers, or a spare at the member's current revision. */
-  #create(key: string, watchers: readonly Watcher[]): void {
-    assert(!this.#isClosed, "a closed feed gets no watch");
-    const lowest = watchers.reduce((low, one) => (one.nextRevision < low!.nextRevision ? one : low), watchers[0]);
-    const position = new WatchPosition(lowest?.resumeRevision ?? 0n);
-    const isResumed = watchers.some(({ state }) => state !== "creating");
-    const watch: FeedWatch = { key, position, watchers: new Set(), isResumed, isCanceling: false };
-    for (const watcher of watchers) this.#assign(watcher, watch);
-    this.#watches.add(watch);
-    this.#member?.create(watch, toCreateRequest(watch));
-  }
-
-  /** Merges a watch that has caught up with an identical one, if their positions allow that. */
-  #settle(watch: FeedWatch): void {
-    const { key, position, isCanceling } = watch;
-    if (position.state !== "current" || isCanceling || !this.#watches.has(watch)) return;
-    const other = this.#current.getOrInsert(key, watch);
-    if (other !== watch) {
-      const isBetter = this.#isInFuture(other) && position.startRevision < other.position.startRevision;
-      const [kept, merged] = isBetter && position.covers(other.position) ? [watch, other] : [other, watch];
-      if (kept.position.covers(merged.position)) for (const watcher of merged.watchers) this.#assign(watcher, kept);
-      this.#current.set(key, kept);
-      if (merged.watchers.size === 0) this.discard(merged);
-    }
-    this.#observer.onCurrent(key);
-  }
-
-  /**
-   * A member reports no progress on a stream until it has reached the start of every watch. That must delay neither
-   * other clients nor the positions of quiet watches, and a failover must not cause it. So such a watch is merged into
-   * a spare, one at a time.
-   */
-  #replaceFuture(): void {
-    for (const watch of this.#future) {
-      if (this.isCreating) return;
-      this.#future.delete(watch);
-      if (this.#isInFuture(watch)) this.#create(watch.key, []);
-    }
-  }
-
-  #isInFuture({ position }: FeedWatch): boolean {
-    return position.startRevision > this.header.revision;
-  }
-
-  #assign(watcher: Watcher, watch: FeedWatch | undefined): void {
-    const change = watcher.moveTo(watch);
-    if (change !== 0) this.#deps.metrics?.shared(change);
-  }
-
-  #unlist(watch: FeedWatch): void {
-    if (this.#current.get(watch.key) !== watch) return;
-    this.#current.delete(watch.key);
-    this.#observer.onRemoved(watch.key);
   }
 
   // Flow and progress
@@ -402,7 +337,7 @@ export class WatchFeed {
       this.#timer = this.#refreshLater();
       if (!this.isFlowing) return;
       this.#connector.noteAccepted();
-      for (const { position } of this.#watches) position.trustClaim();
+      for (const { position } of this.#watches.all) position.trustClaim();
       this.#refresh();
       this.#observer.onRefresh();
     });
