@@ -34,6 +34,8 @@ export interface KeySurvey {
   readonly newest: ReadonlyMap<Key, NewestRecord>;
   readonly gaps: readonly RevisionGap[];
   readonly revision: number;
+  /** A record of the highest revision. A tombstone has no value. */
+  readonly last: { readonly key: Key; readonly main: number; readonly value: Buffer | undefined } | undefined;
   readonly damagedFiles: ReadonlySet<string>;
 }
 
@@ -54,6 +56,7 @@ export async function surveyKeys({ segments, buckets }: DatabaseRemains, isUnbou
   const newest = new Map<Key, NewestRecord>();
   const gaps: { first: number; last: number }[] = [];
   const damagedFiles = new Set<string>();
+  let last: KeySurvey["last"];
   const compacted = buckets
     .get("meta")
     ?.filter(({ key }) => key.equals(scheduledCompactKey) || key.equals(finishedCompactKey));
@@ -76,7 +79,8 @@ export async function surveyKeys({ segments, buckets }: DatabaseRemains, isUnbou
       revision = Math.max(revision, main);
       // `bumpRevision` writes a record without a key.
       if (record.start === record.end) continue;
-      const { key, lease } = decodeKeyValue(record);
+      const { key, lease, value } = decodeKeyValue(record);
+      if (main > (last?.main ?? 0)) last = { key, main, value: isTombstone ? undefined : value };
       const found = { main, sub, state, isTombstone, lease, segment };
       if (!newest.has(key) || compareRecords(found, newest.get(key)!) > 0) newest.set(key, found);
     }
@@ -85,6 +89,7 @@ export async function surveyKeys({ segments, buckets }: DatabaseRemains, isUnbou
     isUnbounded,
     newest,
     revision,
+    last,
     damagedFiles,
     gaps: isUnbounded ? [{ first: 0, last: Number.POSITIVE_INFINITY }] : gaps,
   };

@@ -25,15 +25,20 @@ export interface ReadableLog {
   readonly loss: "none" | "vote" | "end" | "entries";
 }
 
+interface ReadOptions {
+  readonly dir: string;
+  readonly clock: Clock;
+  /** A committed entry, usually the backend's last. */
+  readonly start: LogStart;
+  /** Reports a loss even if a crash explains how the WAL ends. @default false */
+  readonly doubtsEnd?: boolean;
+}
+
 /**
  * Changes nothing on disk.
- * @param options.start - A committed entry, usually the backend's last.
  * @throws {WalMissingError}
  */
-export async function readPastDamage(
-  disk: Disk,
-  { dir, clock, start }: { readonly dir: string; readonly clock: Clock; readonly start: LogStart },
-): Promise<ReadableLog> {
+export async function readPastDamage(disk: Disk, { dir, clock, start, doubtsEnd }: ReadOptions): Promise<ReadableLog> {
   const all = await listSegments(disk, dir);
   const first = all.findLastIndex(({ firstIndex }) => firstIndex <= start.index);
   const log = new LogAfterStart(start);
@@ -42,6 +47,7 @@ export async function readPastDamage(
     walkDamaged(disk, {
       segments: all.slice(Math.max(0, first)),
       clock,
+      doubtsEnd,
       visit: (record) => log.take(record),
       onGap: (gap) => log.skip(gap),
       expectsMore: () => !log.hasStart,

@@ -25,6 +25,11 @@ interface DamagedWalk {
   onGap(gap: Gap): void;
   /** Whether more records are known to have been synced, so that unwritten sectors cannot be a torn write. */
   expectsMore(): boolean;
+  /**
+   * Makes any end but a whole record and preallocated zeros a gap. A zeroed page or a truncated file looks like a torn
+   * write, and a segment loses its zeros when the next one begins. @default false
+   */
+  readonly doubtsEnd?: boolean | undefined;
 }
 
 const contentTypes: readonly number[] = [recordTypes.entry, recordTypes.hardState, recordTypes.snapshot];
@@ -60,12 +65,15 @@ async function walkSegment(
   for (let resumeAt: number | undefined; ; headRecords = 0) {
     const end = await new SegmentScan(file, { clock, crc, visit, resumeAt }).run();
     const hasHead = headRecords <= 0;
-    if (hasHead && end.kind === "end" && (await findNonZero(file, { from: end.offset, clock })) === undefined)
+    if (hasHead && end.kind === "end" && (await findNonZero(file, { from: end.offset, clock })) === undefined) {
+      if (isLast && walk.doubtsEnd && end.offset === (await file.size())) walk.onGap("records");
       return end.crc;
+    }
     resumeAt = await findFrame(file, { from: end.offset + 1, clock });
     const mayBeTorn = isLast && (resumeAt === undefined || !walk.expectsMore());
-    if (mayBeTorn && (await isTorn(file, { path: segment.path, end, hasHead, clock }))) return undefined;
-    walk.onGap(isLast && resumeAt === undefined ? await classifyEnd(file, end, clock) : "records");
+    const looksTorn = mayBeTorn && (await isTorn(file, { path: segment.path, end, hasHead, clock }));
+    if (looksTorn && !walk.doubtsEnd) return undefined;
+    walk.onGap(isLast && !looksTorn && resumeAt === undefined ? await classifyEnd(file, end, clock) : "records");
     if (resumeAt === undefined) return undefined;
   }
 }

@@ -1,6 +1,6 @@
 // Chooses the state of the backend that a salvage starts from, and the log entries that follow it.
 import { type Clock, type Disk, isMissingFile, isUnreadable } from "../../../platform/base/index.ts";
-import type { Entry } from "../../../raft/index.ts";
+import { type Entry, EntryType } from "../../../raft/index.ts";
 import {
   type ConsistentIndex,
   type DatabaseRemains,
@@ -9,13 +9,8 @@ import {
 } from "../../../store/backend/index.ts";
 import { type KeySurvey, surveyKeys } from "../../../store/mvcc/index.ts";
 import { writesV2Key } from "../../../store/snapshot/index.ts";
-import {
-  readPastDamage,
-  readSnapshotMarks,
-  restoreTerm,
-  WalCorruptionError,
-  WalMissingError,
-} from "../../../store/wal/index.ts";
+import { readLogRemains, readPastDamage, WalCorruptionError, WalMissingError } from "../../../store/wal/index.ts";
+import { skipApplied } from "./skip-applied.ts";
 
 export interface SalvageLocation {
   readonly disk: Disk;
@@ -29,25 +24,41 @@ export interface SalvageSource {
   readonly entries: readonly Entry[];
   /** Entries after the database's position may be missing. */
   readonly lacksEntries: boolean;
+  /** That many of the entries follow the database's position without a gap. */
+  readonly contiguousLength: number;
 }
 
-/** Prefers a source that loses nothing. @throws {Error} if there is no data at all */
-export async function chooseSource(location: SalvageLocation): Promise<SalvageSource> {
+/**
+ * Prefers a source that loses nothing.
+ * @returns also the highest revision in any segment, which a complete log must reach
+ * @throws {Error} if there is no data at all
+ */
+export async function chooseSource(location: SalvageLocation): Promise<SalvageSource & { readonly revision: number }> {
   const { disk, clock, dirs } = location;
   const [latest, ...others] = await readRemains(disk, dirs.store);
-  const source = await readSource(latest!, location);
-  if (isLossless(source)) return source;
-  const marks = await readSnapshotMarks(disk, { dir: dirs.wal, clock }).catch(ignoreDamage);
-  // The WAL of a restored member begins at index 1 too, but its data comes from a snapshot of the first term.
-  const isAllLogged = marks?.every(({ term }) => term !== restoreTerm);
-  for (const database of isAllLogged ? [...others, emptyDatabase] : others) {
+  let source = await readSource(latest!, location);
+  const whole = source.survey.isUnbounded ? source.survey : await surveyKeys(latest!, true);
+  const { revision } = whole;
+  if (isLossless(source)) return { ...source, revision };
+  const remains = await readLogRemains(disk, { dir: dirs.wal, clock, afterIndex: findEnd(source) }).catch(ignoreDamage);
+  for (const database of remains?.isRestored === false ? [...others, emptyDatabase] : others) {
     const other = await readSource(database, location);
     if (database === emptyDatabase && latest!.position.index > 0 && other.entries.some(writesV2Key)) break;
-    if (isLossless(other) && findEnd(other) >= Math.max(1, findEnd(source))) return other;
+    if (isLossless(other) && findEnd(other) >= Math.max(1, findEnd(source))) return { ...other, revision };
+    // Without a backend, the entries up to the first gap still have the effect that they had in the cluster.
+    if (database === emptyDatabase && latest!.position.index + whole.newest.size === 0)
+      source = { ...other, database: { ...database, damage: latest!.damage } };
   }
-  const start = source.lacksEntries ? marks?.find(({ index }) => index > findEnd(source)) : undefined;
-  const entries = source.entries.concat((start && (await readLog(start, location))?.entries) ?? []);
-  if (latest!.position.index + source.survey.newest.size + entries.length > 0) return { ...source, entries };
+  const { entries: later = [], tailLength = 0 } = remains ?? {};
+  let { survey } = source;
+  // An entry makes at most one revision. If those before the gap cannot reach the segments, these have later writes.
+  if (source.lacksEntries && revision > survey.revision + (later.length > 0 ? 0 : source.entries.length))
+    survey = whole;
+  // A change of the members may not apply after a gap, and a restore replaces them anyway.
+  const blank = { type: EntryType.normal, data: Buffer.alloc(0) };
+  const all = [...source.entries, ...later.map((one) => (one.type === EntryType.normal ? one : { ...one, ...blank }))];
+  const entries = survey.isUnbounded ? skipApplied(all, survey, source.lacksEntries ? tailLength : all.length) : all;
+  if (latest!.position.index + survey.newest.size + entries.length > 0) return { ...source, survey, entries, revision };
   throw new Error(`Cannot salvage anything from ${dirs.store} and ${dirs.wal}; check the paths, or restore a backup`);
 }
 
@@ -61,18 +72,23 @@ function isLossless({ database, survey, lacksEntries }: SalvageSource): boolean 
 }
 
 async function readSource(database: DatabaseRemains, location: SalvageLocation): Promise<SalvageSource> {
-  const { position, inexact, segments, damage } = database;
+  const { position, inexact, segments } = database;
   const { entries = [], loss } = (await readLog(position, location)) ?? {};
   const lacksEntries = loss !== "none" && loss !== "vote";
-  // If LevelDB has lost its latest batches, the segments have more than it describes.
-  const mayBeAhead = lacksEntries && (entries.length === 0 || damage.length > 0);
+  // If LevelDB has lost its latest batches, garbage collection may have replaced the segments that it describes.
   const mayBeRewritten = segments.some(({ hasFile }) => !hasFile) && segments.some(({ descriptor }) => !descriptor);
-  const isUnbounded = inexact.has("segments") || inexact.has("meta") || mayBeAhead || mayBeRewritten;
-  return { database, entries, lacksEntries, survey: await surveyKeys(database, isUnbounded) };
+  const isUnbounded = inexact.has("segments") || inexact.has("meta") || mayBeRewritten;
+  return {
+    database,
+    entries,
+    lacksEntries,
+    contiguousLength: entries.length,
+    survey: await surveyKeys(database, isUnbounded),
+  };
 }
 
 function readLog(start: ConsistentIndex, { disk, clock, dirs }: SalvageLocation) {
-  return readPastDamage(disk, { dir: dirs.wal, clock, start }).catch(ignoreDamage);
+  return readPastDamage(disk, { dir: dirs.wal, clock, start, doubtsEnd: true }).catch(ignoreDamage);
 }
 
 function ignoreDamage(error: unknown): undefined {

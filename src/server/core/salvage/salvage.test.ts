@@ -31,13 +31,14 @@ function put(key: string, value: string, fields: Partial<pb.PutRequest> = {}): p
   return pb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value), ...fields });
 }
 
-function putIf([key, value]: readonly [string, string], requestPut: pb.PutRequest): Request {
+function putIf([key, value]: readonly [string, string], requestPut: pb.PutRequest, otherwise?: pb.PutRequest): Request {
+  const failure = otherwise === undefined ? [] : [pb.RequestOp.create({ requestPut: otherwise })];
   const compare = pb.Compare.create({
     key: Buffer.from(key),
     target: pb.CompareTarget.VALUE,
     value: Buffer.from(value),
   });
-  return { txn: pb.TxnRequest.create({ compare: [compare], success: [pb.RequestOp.create({ requestPut })] }) };
+  return { txn: pb.TxnRequest.create({ compare: [compare], success: [pb.RequestOp.create({ requestPut })], failure }) };
 }
 
 /** The WAL has all requests, and the backend the first `applied`. */
@@ -51,10 +52,18 @@ async function writeMember(
     Buffer.alloc(0),
     ...requests.map((request) => pb.InternalRaftRequest.encode(pb.InternalRaftRequest.create({ header, ...request }))),
   ].map((data, at) => ({ index: at + 1, term: at === 0 ? 1 : 2, type: EntryType.normal, data }));
-  const wal = await createWal(disk, { ...deps, dir: dirs.wal, metadata: Buffer.of(8, 1), segmentBytes: 1 << 18 });
-  await wal.append({ entries: entries.slice(0, 1), hardState: { term: 1, vote: 1n, commit: 1 } });
+  const wal = await createWal(disk, { ...deps, dir: dirs.wal, metadata: Buffer.of(8, 1), segmentBytes: 1 << 16 });
+  await wal.append({ entries: entries.slice(0, 1), hardState: { term: 1, vote: isRestored ? 1n : 0n, commit: 1 } });
   if (isRestored) await wal.saveSnapshot({ index: 1, term: 1, confState: emptyConfState });
-  await wal.append({ entries: entries.slice(1), hardState: { term: 2, vote: 1n, commit: applied + 1 } });
+  const lastAt = Math.max(1, entries.length - 15);
+  for (let at = 1; at < lastAt; at += 5)
+    await wal.append({
+      entries: entries.slice(at, Math.min(at + 5, lastAt)),
+      hardState: { term: 2, vote: 1n, commit: at },
+    });
+  // A full last segment looks as if the next one were missing.
+  wal.cut();
+  await wal.append({ entries: entries.slice(lastAt), hardState: { term: 2, vote: 1n, commit: lastAt } });
   await wal.close();
   let backend = await openSimulatedBackend({ disk, dir: dirs.store, writeBufferBytes: 4096, segmentBytes: 30_000 });
   if (isReceived) {
@@ -111,12 +120,18 @@ function drawRequests(random: SeededRandom, hasAuth: boolean) {
       requests.push({ v2: pb.Request.create({ method: "PUT", path: `/1/${key}/${other}`, val: "v" }) });
     } else {
       const request = put(key, value, { lease: kind % 4 === 0 ? 7n : 0n });
-      requests.push(kind < 10 && model.has(other) ? putIf([other, model.get(other)!], request) : { put: request });
+      requests.push(
+        kind < 10 && model.has(other) ? putIf([other, model.get(other)!], request, put("never", "")) : { put: request },
+      );
       model.set(key, value);
       leased[request.lease === 0n ? "delete" : "add"](key);
     }
   }
   return { requests, values: Object.fromEntries(model) };
+}
+
+function startsFrame(bytes: Buffer, offset: number): boolean {
+  return bytes.length > offset + 8 && bytes.readUIntLE(offset + 3, 4) === 0 && bytes[offset + 8] === 8;
 }
 
 /** Damages files, and returns a view of the disk that has bad sectors. */
@@ -127,12 +142,18 @@ async function damage(disk: MemoryDisk, random: SeededRandom): Promise<Disk> {
     const [path, file] = files[random.below(files.length)]!;
     const bytes = await disk.readFile(path);
     const size = bytes.findLastIndex((byte) => byte !== 0) + 1;
-    const way = size === 0 ? 0 : random.below(6);
+    const way = size === 0 ? 0 : random.below(10);
     // The heads and the directory are at the end.
     const at = size - 1 - random.below(Math.max(1, random.below(2) === 0 ? size : Math.min(size, 1_500)));
     if (way === 0) await disk.remove(path);
     else if (way === 1) bad.set(path, at);
-    else
+    else if (way >= 8) await (await disk.open(path, "existing")).truncate(at);
+    else if (way >= 6) {
+      const page = at - (at % 4_096);
+      // Zeros from the start of a record, with nothing after them, are exactly what a shorter WAL has.
+      if (path.endsWith(".wal") && startsFrame(bytes, page)) continue;
+      file.damage(Buffer.alloc(Math.min(4_096, bytes.length - page)), page);
+    } else
       file.damage(
         way < 4 ? Buffer.of(bytes[at]! ^ (1 << random.below(8))) : random.bytes(Math.min(512, size - at)),
         at,
@@ -155,7 +176,7 @@ async function damage(disk: MemoryDisk, random: SeededRandom): Promise<Disk> {
   return view as Disk;
 }
 
-test("after any damage, each key is right or listed, and authentication is never silently disabled", async () => {
+test("after any damage, each key is right or listed, none is invented, and authentication is never silently disabled", async () => {
   const counts = { right: 0, listed: 0 };
   for (let seed = testSeed; seed < testSeed + byTier({ gate: 6, full: 100 }); seed++) {
     const random = new SeededRandom(seed);
@@ -174,6 +195,9 @@ test("after any damage, each key is right or listed, and authentication is never
       assert.notEqual(found.auth, hasAuth ? "disabled" : "enabled", context);
       for (const key of Object.keys({ ...values, ...found.values })) {
         assert.doesNotMatch(found.values[key] ?? "", /salvage/, context);
+        // Nothing shows a flipped bit in a key that no checksum covers.
+        const isUnverified = found.uncertainKeys.some((one) => one.key === key && one.reason === "unverified");
+        assert.ok(/^k[1-4]\d$/.test(key) || (isUnverified && key !== "never"), `${context}: ${key} is invented`);
         const isListed =
           key in found.values
             ? found.uncertainKeys.some((one) => one.key === key)
@@ -223,4 +247,22 @@ test("a received database is found without its pointer and without the WAL", asy
   const disk = await writeMember([{ put: put("a", "1") }], { isReceived: true });
   for (const [path] of [[`${dirs.store}/IN-USE`], ...disk.walk(dirs.wal)]) await disk.remove(path);
   assert.deepEqual((await run(disk)).values, { a: "1" });
+});
+
+test("no entry is applied twice if the segments are ahead of LevelDB", async () => {
+  const requests = [{ put: put("a", "1") }, putIf(["a", "1"], put("a", "2"), put("never", "")), { put: put("a", "3") }];
+  for (const applied of [1, 2, 3]) {
+    const disk = await writeMember(requests, { applied });
+    for (const [path] of [...disk.walk(dirs.store)]) if (path.endsWith(".log")) await disk.remove(path);
+    const { values, revision } = await run(disk);
+    assert.deepEqual([values, revision], [{ a: "3" }, 4]);
+  }
+});
+
+test("the entries after a zeroed page are used, and all keys are listed", async () => {
+  const write = (text: string) => Array.from({ length: 40 }, (_, n) => ({ put: put(`k${n}`, text.repeat(100)) }));
+  const disk = await writeMember([...write("old"), ...write("new")], { applied: 40 });
+  [...disk.walk(dirs.wal)][0]![1].damage(Buffer.alloc(4_096), 16_384);
+  const { values, uncertainKeys } = await run(disk);
+  assert.deepEqual([values.k39, uncertainKeys.length], ["new".repeat(100), 40]);
 });

@@ -14,6 +14,7 @@ import {
 import { replayEntries } from "../state-machine/replay.ts";
 import { findAffectedKeys } from "./affected-keys.ts";
 import { chooseSource, type SalvageLocation, type SalvageSource } from "./choose-source.ts";
+import { describeWrites } from "./entry-writes.ts";
 import { copyBuckets, type SalvagedAuth, settleAuth } from "./salvage-buckets.ts";
 
 interface SalvageOptions extends SalvageLocation {
@@ -50,7 +51,7 @@ export interface SalvageReport {
 export async function salvage(options: SalvageOptions): Promise<SalvageReport> {
   const { into: backend, clock, dirs } = options;
   const source = await chooseSource(options);
-  const { database, survey, lacksEntries } = source;
+  const { database, survey } = source;
   const warnings = [
     ...database.damage,
     ...[...survey.damagedFiles].map((name) => `${name} is damaged or missing`),
@@ -61,9 +62,11 @@ export async function salvage(options: SalvageOptions): Promise<SalvageReport> {
   // Entries are renumbered, as there may be a gap among them.
   const entries = source.entries.map((entry, at) => ({ ...entry, index: database.position.index + 1 + at }));
   const identity = { memberId: 0n, clusterId: 0n };
-  await replayEntries({ backend, entries }, { ...options, identity, metrics: new Metrics().etcd });
+  const replayed = await replayEntries({ backend, entries }, { ...options, identity, metrics: new Metrics().etcd });
+  // A WAL whose last records are zeroed looks complete.
+  const lacksEntries = source.lacksEntries || replayed.revision < source.revision;
   for (const { key } of (await Array.fromAsync(backend.entries("alarm"))).flat()) backend.delete("alarm", key);
-  const auth = await settleAuth(source, backend);
+  const auth = await settleAuth({ ...source, lacksEntries }, backend);
   const lostRevisions = [...survey.gaps];
   if (lacksEntries) {
     if (!survey.isUnbounded) lostRevisions.push({ first: survey.revision + 1, last: Number.POSITIVE_INFINITY });
@@ -81,7 +84,7 @@ export async function salvage(options: SalvageOptions): Promise<SalvageReport> {
   }
 }
 
-/** Lists the keys that cannot be shown to be right, and deletes those whose value is lost. */
+/** Lists the keys that cannot be shown to be right, and deletes those whose value or existence is unknown. */
 async function settleKeys(
   store: Store,
   { source, lostRevisions }: { readonly source: SalvageSource; readonly lostRevisions: readonly RevisionGap[] },
@@ -96,12 +99,18 @@ async function settleKeys(
     else if (!isTombstone && main <= lastLost) doubts.set(key, "outdated");
     else if (state === "corrected") doubts.set(key, state);
   }
-  for (const key of findAffectedKeys(source)) if (doubts.get(key) !== "unverified") doubts.set(key, "replayed");
+  const { affected, unproven } = findAffectedKeys(source);
+  for (const key of affected) if (doubts.get(key) !== "unverified") doubts.set(key, "replayed");
+  for (const { key } of source.entries.values().flatMap((entry) => describeWrites(entry).puts)) {
+    const now = store.state(key.toString("latin1"));
+    if (typeof now === "object" && now.modRevision <= lastLost) doubts.getOrInsert(key.toString("latin1"), "outdated");
+  }
   const lostKeys: Key[] = [];
   const uncertainKeys: { key: Key; reason: KeyDoubt }[] = [];
   for (const [key, reason] of doubts) {
     const payload = await store.whenLoaded(() => store.at(key, store.currentRevision));
-    if (payload === undefined || lostValue.equals(decodeKeyValue(payload).value)) lostKeys.push(key);
+    if (payload === undefined || unproven.has(key) || lostValue.equals(decodeKeyValue(payload).value))
+      lostKeys.push(key);
     else uncertainKeys.push({ key, reason });
   }
   const txn = store.write();

@@ -103,7 +103,8 @@ export function* findRecords(bytes: Buffer, source: SegmentRemains & Search): Ge
   }
   yield* skipTo(dataBytes, Number.POSITIVE_INFINITY);
   yield* describeOthers({ directory, heads }, done);
-  if (source.isUnbounded) yield* scan(bytes.subarray(dataBytes), { ...source, state: "unverified" });
+  if (source.isUnbounded && !source.descriptor?.isSealed)
+    yield* scan(bytes.subarray(dataBytes), { ...source, state: "unverified" });
 }
 
 /** What the heads and the directory say about the records that are neither verified nor dead. */
