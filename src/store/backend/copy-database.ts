@@ -1,6 +1,6 @@
 import { copyFile, link, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { isLog, isTable } from "./database-files.ts";
+import { isLog, isManifest, isTable } from "./database-files.ts";
 import { filesAtOnceMax } from "./limits.ts";
 
 /**
@@ -20,7 +20,7 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
   const names = await readdir(from);
   await linkSome(names, { from, to, linked });
   for (const name of names.filter(isLog)) await copy(name);
-  for (const name of names.filter((one) => one.startsWith("MANIFEST-"))) await copy(name);
+  for (const name of names.filter(isManifest)) await copy(name);
   await copy("CURRENT");
   await linkSome(await readdir(from), { from, to, linked });
 }

@@ -6,7 +6,7 @@ import { suspectName } from "./segments/segment-log.ts";
 const contentName = /^(?:CURRENT|MANIFEST-\d{6,20}|\d{6,20}\.(?:ldb|sst|log))$/;
 const tableName = /\.(?:ldb|sst)$/;
 /** Matches the files that LevelDB recreates: its lock, its diagnostic logs and temporary files. */
-const transientName = /^(?:LOCK|LOG|LOG\.old|\d{6,20}\.dbtmp)$/;
+const transientName = /^(?:LOCK|LOG|LOG\.old|CURRENT\.tmp|\d{6,20}\.dbtmp)$/;
 
 export function isContent(name: string): boolean {
   return contentName.test(name);
@@ -14,6 +14,10 @@ export function isContent(name: string): boolean {
 
 export function isSegment(name: string): boolean {
   return parseSegmentName(name) !== undefined;
+}
+
+export function isManifest(name: string): boolean {
+  return name.startsWith("MANIFEST-") && isContent(name);
 }
 
 /** Tables are written once and never change. */

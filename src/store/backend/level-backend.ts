@@ -1,4 +1,4 @@
-import { assert, type Clock, errorMessage, type ReadOnlyDisk, SerialQueue } from "../../platform/base/index.ts";
+import { assert, type Clock, type ReadOnlyDisk, SerialQueue } from "../../platform/base/index.ts";
 import type {
   Backend,
   BackendCheckpoint,
@@ -15,14 +15,13 @@ import { Batch, bucketBounds, LateChange, overlay, type PendingChange, storedKey
 import { BatchWriter, type FullListeners } from "./batch-writer.ts";
 import type { Checksums } from "./checksums.ts";
 import { isDamage } from "./damage.ts";
-import { isLog, isSegment } from "./database-files.ts";
+import { isSegment } from "./database-files.ts";
 import type { Databases, OpenDatabase } from "./databases.ts";
-import type { LevelIterator, LevelPort, StoredBounds } from "./level-port.ts";
+import type { LevelIterator, LevelPort } from "./level-port.ts";
+import { LevelUpkeep } from "./level-upkeep.ts";
 import { type LoadedDatabase, loadDatabase } from "./load-database.ts";
 import { mergedIterator } from "./merged-iterator.ts";
 import { encodePosition } from "./position.ts";
-import { renewCurrent } from "./recovery/repair-database.ts";
-import { DamagedFileError } from "./recovery/verify-tables.ts";
 import { GarbageCollector } from "./segments/garbage-collector.ts";
 import type { HistoryView } from "./segments/history-view.ts";
 import type { SegmentLog } from "./segments/segment-log.ts";
@@ -78,7 +77,7 @@ export class LevelBackend implements Backend {
    * behind a commit that is waiting for the hold to end.
    */
   readonly #fileWrites = new SerialQueue();
-  readonly #levelCompactions = new SerialQueue();
+  readonly #upkeep: LevelUpkeep;
   #state: State = { kind: "open" };
   #open = new Batch();
   /** The batch being written, and its size including the history. */
@@ -107,6 +106,14 @@ export class LevelBackend implements Backend {
     this.#recordedIndex = database.consistentIndex;
     this.#fullListeners = fullListeners;
     this.#writer = new BatchWriter(level, { clock, fullListeners, makeDurable: () => databases.makeDurable(path) });
+    this.#upkeep = new LevelUpkeep({
+      ...databases.options,
+      path,
+      level,
+      assertUsable: () => this.#assertUsable(),
+      writeBatch: () => this.#writes.run(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true })),
+      betweenBatches: (work) => this.#fileWrites.run(work),
+    });
     const commit = (): Promise<void> => this.commit({ sync: true });
     this.#collector = new GarbageCollector({ log, clock, logger: databases.options.logger, commit });
   }
@@ -200,13 +207,13 @@ export class LevelBackend implements Backend {
 
   snapshot(atMoment: () => void = () => undefined): Promise<BackendSnapshot> {
     return this.#withView(atMoment, async (view) => {
-      const level = this.#level.snapshot();
+      const level = this.#upkeep.snapshot();
       const verify = this.#checksums.verifier();
       return {
         consistentIndex: this.#recordedIndex,
         entries: (bucket) => this.#walk(bucket, verify(bucket, level.iterate(bucketBounds(bucket))), []),
         records: () => view.records(),
-        close: () => view.close().then(() => level.close()),
+        close: () => view.close().finally(() => level.close()),
       };
     });
   }
@@ -335,16 +342,7 @@ export class LevelBackend implements Backend {
       this.#assertUsable();
       throw cause;
     }
-    await this.#compactLevel({ gte: Buffer.from([0]), lt: Buffer.from([0xff]) });
-  }
-
-  async #compactLevel(bounds: StoredBounds): Promise<void> {
-    // LevelDB begins a new log for a compaction, even after an empty one. After a power failure an empty log cannot be
-    // distinguished from one that has lost its content, and later logs would be discarded. So each log gets a batch.
-    await this.#levelCompactions.run(async () => {
-      await this.#writes.run(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true }));
-      await this.#level.compact(bounds);
-    });
+    await this.#upkeep.compact({ gte: Buffer.from([0]), lt: Buffer.from([0xff]) });
   }
 
   get damage(): Error | undefined {
@@ -372,26 +370,13 @@ export class LevelBackend implements Backend {
   }
 
   async #verifyLevel(disk: ReadOnlyDisk): Promise<void> {
-    const verify = async (): Promise<void> => this.#databases.options.engine.verify?.(disk, this.#path);
     try {
-      await verify().catch((error: unknown) => this.#renewFile(error).then(verify));
+      await this.#upkeep.verify(disk);
     } catch (error) {
       this.#assertUsable();
       if (isDamage(error)) this.history.verdicts.add(levelPart, error as Error);
       throw error;
     }
-  }
-
-  /** Replaces a damaged file whose content the open database has in memory. @throws the error for any other file */
-  async #renewFile(error: unknown): Promise<void> {
-    const name = error instanceof DamagedFileError ? error.fileName : "";
-    if (!isLog(name) && name !== "CURRENT") throw error;
-    this.#assertUsable();
-    const { disk, logger } = this.#databases.options;
-    logger?.warn("replacing a damaged file of the backend", { error: errorMessage(error) });
-    // No table has keys in this range, so only the log is converted.
-    if (isLog(name)) await this.#compactLevel({ gte: Buffer.from([0xfe]), lt: Buffer.from([0xff]) });
-    else await this.#fileWrites.run(() => renewCurrent(disk, this.#path));
   }
 
   diskBytes(): Promise<number> {
@@ -452,6 +437,9 @@ export class LevelBackend implements Backend {
       });
     } finally {
       this.#writing = undefined;
+    }
+    if (this.#upkeep.noteBatch(batch.bytes) && this.#state.kind === "open") {
+      await this.#writeFiles(() => this.#writer.retry({ bytes: 0, write: () => this.#upkeep.rotate() }));
     }
     if (segments.bytes === 0 || this.#hasAppended) return;
     // The previous process may have left an unsealed segment. The first append triggers the collection that rewrites

@@ -164,6 +164,21 @@ export class LevelDatabase implements LevelPort {
   async #recover(bytes: number): Promise<boolean> {
     const { path, tuning, disk } = this.#options;
     if ((await disk.freeBytes(path)) < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
+    return this.#reopen().then(
+      () => true,
+      (error: unknown) => (isDiskFull(error) ? false : Promise.reject(error)),
+    );
+  }
+
+  async tryReopen(): Promise<boolean> {
+    if (this.#openIterators > 0) return false;
+    await this.#reopen();
+    return true;
+  }
+
+  /** While the disk is full, readers keep waiting. */
+  async #reopen(): Promise<void> {
+    const { path, tuning, disk } = this.#options;
     this.#reopening ??= Promise.withResolvers<void>();
     let isStillFull = false;
     try {
@@ -171,11 +186,9 @@ export class LevelDatabase implements LevelPort {
       await this.#database.close();
       this.#opening = {};
       await flushLogs(disk, path);
-      await this.#database.open({ ...tuning });
-      return true;
+      await this.#database.open({ ...tuning, createIfMissing: false });
     } catch (error) {
       isStillFull = isDiskFull(error);
-      if (isStillFull) return false;
       throw error;
     } finally {
       if (!isStillFull) {

@@ -38,7 +38,7 @@ export interface LevelPort {
   last(bounds: StoredBounds): Promise<readonly [Buffer, Buffer] | undefined>;
   /** Sees the key-values as they are at the time of this call. */
   iterate(bounds: StoredBounds): LevelIterator;
-  /** Includes every batch that has resolved. Reading it fails once `recover` has reopened the database. */
+  /** Includes every batch that has resolved. Reading it fails once the database has been reopened. */
   snapshot(): LevelSnapshot;
   /** Deletes everything within the bounds; not atomic. */
   clear(bounds: StoredBounds): Promise<void>;
@@ -47,6 +47,11 @@ export interface LevelPort {
    * for `bytes`. Earlier batches are preserved, and concurrent reads either succeed or wait.
    */
   recover(bytes: number): Promise<boolean>;
+  /**
+   * Closes and opens the database, unless an iteration is in progress. No batch may be written meanwhile, and reads
+   * wait. If it fails because the disk is full, call `recover`.
+   */
+  tryReopen(): Promise<boolean>;
   /** Rewrites the key-values within the bounds without deleted and overwritten ones. */
   compact(bounds: StoredBounds): Promise<void>;
   diskBytes(): Promise<number>;
@@ -62,6 +67,8 @@ export interface LevelPort {
 
 /** Opens databases, each in a directory of its own. */
 export interface LevelEngine {
+  /** A database is reopened when its manifest and LOG have grown by this much. @default never */
+  readonly rotationBytes?: number;
   /** Rejects if the database is damaged or already open, or if it does not exist and must not be created. */
   open(path: string, options: { readonly create: boolean }): Promise<LevelPort>;
   /** Verifies the files of an open database. @throws {BackendError} "corrupt" */

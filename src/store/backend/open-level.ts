@@ -71,6 +71,7 @@ function levelEngine(options: LevelOptions): LevelEngine {
       await database.open({ ...tuning, createIfMissing: create });
       return new LevelDatabase(database, { path, tuning, disk: options.disk, clock: options.clock });
     },
+    rotationBytes: tuning.writeBufferSize,
     verify: verifyOpenDatabase,
     remove: (path) => removeDatabaseFiles(options.disk, path),
   };

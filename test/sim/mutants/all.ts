@@ -25,6 +25,7 @@ import { readsBeforeFirstCommit } from "./reads-before-first-commit.ts";
 import { readsReplacedPage } from "./reads-replaced-page.ts";
 import { readsWithoutQuorum } from "./reads-without-quorum.ts";
 import { renewsRevokedLease } from "./renews-revoked-lease.ts";
+import { rotatesDuringSnapshot } from "./rotates-during-snapshot.ts";
 import { segmentNotSynced } from "./segment-not-synced.ts";
 import { segmentRemovedEarly } from "./segment-removed-early.ts";
 import { skipsDeepTxn } from "./skips-deep-txn.ts";
@@ -73,6 +74,7 @@ export const allMutants: readonly Mutant[] = [
   syncsLastLog,
   snapshotBeforeCommitIndex,
   trustsFirstManifest,
+  rotatesDuringSnapshot,
   believesBehindGap,
   namesOfParents,
   snapshotLeavesUsers,

@@ -87,7 +87,12 @@ export class MachineDisks {
     const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
     const backgroundTurn = () => incarnation.sleep(between(this.#random, [0, backgroundDelayMsMax]));
     // LevelDB does not retry its reads.
-    const engine = simulatedEngine({ disk: this.#files, writeBufferBytes, backgroundTurn });
+    const engine = simulatedEngine({
+      disk: this.#files,
+      writeBufferBytes,
+      rotationBytes: writeBufferBytes / 4,
+      backgroundTurn,
+    });
     const disk = withReadRetries(this.#files, clock);
     const options = { disk, engine, segmentBytes: 4 * writeBufferBytes };
     return {

@@ -4,16 +4,18 @@ import type { Disk } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
 import { ContiguousBatches, compareVersions, readChanges } from "./batches.ts";
 import { findLiveFiles, formatTableName, listContent, parseFileNumber } from "./live-files.ts";
-import { encodeRecord, isUnfinishedAppend } from "./log-records.ts";
-import { encodeFlush, type FlushedTable } from "./manifest.ts";
+import { isUnfinishedAppend } from "./log-records.ts";
+import { encodeManifest, type FlushedTable } from "./manifest.ts";
 import { encodeKey, type LevelVersion, writeTable } from "./table.ts";
 
 /** The changes of one table are sorted and encoded in one tick of the event loop. */
 const tableChangesMax = 8_192;
 const tableBytesMax = 2 << 20;
+/** A longer manifest is always rewritten. To read it, LevelDB would keep every table of its history in memory. */
+const manifestBytesMax = 1 << 20;
 
 /**
- * The database must be closed. One edit of its manifest makes the change, so an error or a crash loses nothing.
+ * The database must be closed. A rename of its manifest makes the change, so an error or a crash loses nothing.
  * @throws {BackendError} "corrupt" if the logs have a gap; or the disk's error
  */
 export async function flushLogs(disk: Disk, path: string): Promise<void> {
@@ -27,7 +29,7 @@ export async function flushLogs(disk: Disk, path: string): Promise<void> {
     if (!isUnfinishedAppend(bytes, end))
       throw new BackendError("corrupt", `${path}/${name} is damaged at offset ${end}`);
   }
-  if (contiguous.batches.length === 0) return;
+  if (contiguous.batches.length === 0 && manifest.fileBytes <= manifestBytesMax) return;
   const firstNumber = Math.max(manifest.nextFile, parseFileNumber((await listContent(disk, path)).at(-1)!) + 1);
   const tables: FlushedTable[] = [];
   let { lastSequence } = manifest;
@@ -43,11 +45,7 @@ export async function flushLogs(disk: Disk, path: string): Promise<void> {
         firstKey: encodeKey(versions[0]!),
         lastKey: encodeKey(versions.at(-1)!),
       });
-      const file = await disk.open(`${path}/${formatTableName(number)}`, "create");
-      await file
-        .write(bytes, 0)
-        .then(() => file.sync())
-        .finally(() => file.close());
+      await writeNew(disk, `${path}/${formatTableName(number)}`, bytes);
     }
   } catch (error) {
     // The disk may be full. LevelDB removes any table that remains.
@@ -55,17 +53,24 @@ export async function flushLogs(disk: Disk, path: string): Promise<void> {
     throw error;
   }
   await disk.syncDirectory(path);
-  const edit = encodeFlush(tables, { logNumber: firstNumber + tables.length, lastSequence });
-  const file = await disk.open(`${path}/${manifest.name}`, "existing");
-  try {
-    if (manifest.end < manifest.fileBytes) await file.truncate(manifest.end);
-    // A killed process may have left an unsynced edit, and only the last one may ever be torn.
-    await file.sync();
-    await file.write(encodeRecord(edit, manifest.end), manifest.end);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  // LevelDB removes a leftover file with this name.
+  const unfinished = `${path}/000000.dbtmp`;
+  if (await disk.exists(unfinished)) await disk.remove(unfinished);
+  await writeNew(
+    disk,
+    unfinished,
+    encodeManifest(manifest, tables, { logNumber: firstNumber + tables.length, lastSequence }),
+  );
+  await disk.rename(unfinished, `${path}/${manifest.name}`);
+  await disk.syncDirectory(path);
+}
+
+async function writeNew(disk: Disk, path: string, bytes: Buffer): Promise<void> {
+  const file = await disk.open(path, "create");
+  await file
+    .write(bytes, 0)
+    .then(() => file.sync())
+    .finally(() => file.close());
 }
 
 function* sliceChanges(batches: readonly Buffer[]): Generator<LevelVersion[], void> {

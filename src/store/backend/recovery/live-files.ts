@@ -1,14 +1,12 @@
 // Decides which files make up a LevelDB. Reading and opening a database share this, so that they agree.
 import type { ReadOnlyDisk } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
-import { isContent, isLog, isTable } from "../database-files.ts";
+import { isContent, isLog, isManifest, isTable } from "../database-files.ts";
 import { hasRecordsAfter } from "./log-records.ts";
 import { type Manifest, readManifest } from "./manifest.ts";
 
-export type FileReader = Pick<ReadOnlyDisk, "readFile" | "readDirectory">;
-
 export interface LiveFiles {
-  readonly manifest: Manifest & { readonly name: string; readonly fileBytes: number };
+  readonly manifest: Manifest & { readonly name: string };
   /** The tables that the manifest lists, even if they are missing. */
   readonly tables: readonly { readonly name: string; readonly firstKey: string }[];
   /** The logs that are not in tables yet, oldest first. */
@@ -16,7 +14,7 @@ export interface LiveFiles {
 }
 
 /** The files that LevelDB reads, in the order of their numbers. */
-export async function listContent(disk: FileReader, path: string): Promise<string[]> {
+export async function listContent(disk: ReadOnlyDisk, path: string): Promise<string[]> {
   const names = (await disk.readDirectory(path)).map(({ name }) => name);
   return names.filter(isContent).sort((a, b) => parseFileNumber(a) - parseFileNumber(b));
 }
@@ -37,17 +35,17 @@ export function formatTableName(number: number): string {
  * @throws {BackendError} "corrupt" if there is data, but no valid manifest
  */
 export async function findLiveFiles(
-  disk: FileReader,
+  disk: ReadOnlyDisk,
   path: string,
   { wasComplete = false } = {},
 ): Promise<LiveFiles | undefined> {
   const names = await listContent(disk, path);
   const tables = new Set(names.filter(isTable).map(parseFileNumber));
-  for (const name of names.filter((one) => one.startsWith("MANIFEST-")).reverse()) {
-    const bytes = await disk.readFile(`${path}/${name}`);
-    const manifest = readManifest(bytes, (table) => tables.has(table));
+  for (const name of names.filter(isManifest).reverse()) {
+    const file = await disk.open(`${path}/${name}`, "existing");
+    const manifest = await readManifest(file, (table) => tables.has(table)).finally(() => file.close());
     if (manifest === undefined) continue;
-    return { manifest: { ...manifest, name, fileBytes: bytes.length }, ...selectFiles(manifest, names) };
+    return { manifest: { ...manifest, name }, ...selectFiles(manifest, names) };
   }
   // LevelDB would either create a new database and delete the data, or only report a missing file.
   const damage = new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is intact`);
@@ -65,7 +63,7 @@ export function selectFiles(manifest: Manifest, names: readonly string[]): Pick<
   const tables = new Map(names.filter(isTable).map((name) => [parseFileNumber(name), name]));
   const isLive = (number: number): boolean => number >= manifest.logNumber || number === manifest.previousLog;
   return {
-    tables: [...manifest.tables].map(([number, firstKey]) => ({
+    tables: [...manifest.tables].map(([number, { firstKey }]) => ({
       name: tables.get(number) ?? formatTableName(number),
       firstKey,
     })),

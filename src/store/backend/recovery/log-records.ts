@@ -4,7 +4,7 @@
 //
 // The types are: 1 a whole record, 2 its first fragment, 3 one in the middle, 4 the last. Fewer than 7 bytes at the end
 // of a block are zeros.
-import { crc32c } from "../../../platform/base/index.ts";
+import { crc32c, freeBuffer, type ReadOnlyFile } from "../../../platform/base/index.ts";
 
 const blockBytes = 32 << 10;
 const headBytes = 7;
@@ -39,6 +39,44 @@ export function* readRecords(file: Buffer, from = 0): Generator<LogRecord, void>
     if (type !== wholeType && type !== lastType) continue;
     yield { data: fragments.length === 1 ? data : Buffer.concat(fragments), end };
     fragments = [];
+  }
+}
+
+export interface RecordFileEnd {
+  /** The length of the valid records. */
+  readonly end: number;
+  readonly fileBytes: number;
+  /** More than an unfinished append follows them, which takes damage or a power failure. */
+  readonly hasGap: boolean;
+}
+
+/** A slice takes a few milliseconds. It is too large for a cached read, so each read yields to the event loop. */
+const sliceBytes = 4 * blockBytes;
+/** A longer invalid part is not taken for one torn record. */
+const tornBytesMax = 4 << 20;
+
+/**
+ * Visits the records of a file of any size, in slices. `data` is valid only during the call.
+ * @returns undefined if `visit` has returned false, or if more than the last record is invalid
+ */
+export async function walkRecords(
+  file: ReadOnlyFile,
+  visit: (data: Buffer, start: number) => boolean,
+): Promise<RecordFileEnd | undefined> {
+  for (let end = 0, length = sliceBytes; ; ) {
+    const [start, offset] = [end, end - (end % blockBytes)];
+    const buffer = Buffer.allocUnsafeSlow(length);
+    const slice = buffer.subarray(0, await file.read(buffer, offset));
+    for (const record of readRecords(slice, end - offset)) {
+      if (!visit(record.data, end)) return undefined;
+      end = offset + record.end;
+    }
+    const hasGap = !isUnfinishedAppend(slice, end - offset);
+    if (slice.length < length)
+      return hasRecordsAfter(slice, end - offset) ? undefined : { end, fileBytes: offset + slice.length, hasGap };
+    if (hasGap && length > tornBytesMax && end === start) return undefined;
+    freeBuffer(buffer);
+    length = end > start ? sliceBytes : 2 * length;
   }
 }
 

@@ -1,6 +1,7 @@
-// Reads a manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are
+// A manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are
 // varints, keys and names are length-prefixed.
-import { hasRecordsAfter, readRecords } from "./log-records.ts";
+import type { ReadOnlyFile } from "../../../platform/base/index.ts";
+import { encodeRecord, type RecordFileEnd, walkRecords } from "./log-records.ts";
 import { keySuffixBytes } from "./table.ts";
 import { encodeVarints, Varints } from "./varints.ts";
 
@@ -13,67 +14,82 @@ const deletedFileTag = 6;
 const newFileTag = 7;
 const previousLogTag = 9;
 
-export interface Manifest {
+export interface Manifest extends RecordFileEnd {
   /** Logs with a lower number have been converted to tables, except the one that `previousLog` names. */
   readonly logNumber: number;
   readonly previousLog: number;
   readonly nextFile: number;
   readonly lastSequence: number;
-  /** The numbers of the tables that belong to the database, with their first keys. */
-  readonly tables: ReadonlyMap<number, string>;
-  /** Length of the valid edits. What follows was being written when power failed. */
-  readonly end: number;
+  /** The tables that belong to the database, by their numbers. */
+  readonly tables: ReadonlyMap<number, ListedTable>;
+}
+
+interface ListedTable {
+  readonly firstKey: string;
+  /** Its field in the edit, with one character per byte. */
+  readonly field: string;
 }
 
 interface Edit {
   /** Numeric fields by tag. */
-  readonly numbers: ReadonlyMap<number, number>;
+  readonly numbers: readonly (readonly [number, number])[];
   /** The numbers of the removed and the added tables. A table that moves to another level is in both lists. */
   readonly removed: readonly number[];
-  readonly added: ReadonlyMap<number, string>;
-  readonly end: number;
+  readonly added: readonly (readonly [number, ListedTable])[];
 }
 
 /**
- * Parses a manifest. Returns undefined if the file is incomplete or damaged.
+ * Reads a manifest in constant memory: releases up to 1.2 let it grow to hundreds of megabytes. Returns undefined if
+ * the file is incomplete or damaged.
  * @param isThere reports whether a table exists. A table's directory entry is durable before the edit that adds it is
  * synced, so a last edit with a missing table was never synced and is dropped.
  */
-export function readManifest(file: Buffer, isThere: (table: number) => boolean): Manifest | undefined {
-  const edits: Edit[] = [];
-  for (const { data, end } of readRecords(file)) {
-    const edit = readEdit(data);
-    if (edit === undefined) return undefined;
-    edits.push({ ...edit, end });
-  }
+export async function readManifest(
+  file: ReadOnlyFile,
+  isThere: (table: number) => boolean,
+): Promise<Manifest | undefined> {
+  const found = new Map<number, number>();
+  const tables = new Map<number, ListedTable>();
+  const apply = ({ numbers, removed, added }: Edit): void => {
+    for (const [tag, number] of numbers) found.set(tag, number);
+    for (const number of removed) tables.delete(number);
+    for (const [number, table] of added) tables.set(number, table);
+  };
+  let last: Edit = { numbers: [], removed: [], added: [] };
+  let lastStart = 0;
   // Edits are synced one at a time, so a crash can tear only the last one. A valid record after an invalid one
   // therefore means damage, and ignoring it would lose tables.
-  if (hasRecordsAfter(file, edits.at(-1)?.end ?? 0)) return undefined;
-  if (edits.at(-1)?.added.keys().every(isThere) === false) edits.pop();
-  const found = new Map(edits.flatMap(({ numbers }) => [...numbers]));
+  const ending = await walkRecords(file, (data, start) => {
+    const edit = readEdit(data);
+    if (edit === undefined) return false;
+    apply(last);
+    last = edit;
+    lastStart = start;
+    return true;
+  });
+  if (ending === undefined) return undefined;
+  const isLastSynced = last.added.every(([number]) => isThere(number));
+  if (isLastSynced) apply(last);
   const [logNumber, nextFile, lastSequence] = [logNumberTag, nextFileTag, lastSequenceTag].map((tag) => found.get(tag));
   if (logNumber === undefined || nextFile === undefined || lastSequence === undefined) return undefined;
-  const tables = new Map<number, string>();
-  for (const { removed, added } of edits) {
-    for (const table of removed) tables.delete(table);
-    for (const [table, firstKey] of added) tables.set(table, firstKey);
-  }
-  return {
+  const manifest = {
+    ...ending,
     logNumber,
     previousLog: found.get(previousLogTag) ?? 0,
     nextFile,
     lastSequence,
     tables,
-    end: edits.at(-1)!.end,
   };
+  return isLastSynced ? manifest : { ...manifest, end: lastStart, hasGap: true };
 }
 
-function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
-  const numbers = new Map<number, number>();
-  const added = new Map<number, string>();
+function readEdit(edit: Buffer): Edit | undefined {
+  const numbers: [number, number][] = [];
+  const added: [number, ListedTable][] = [];
   const removed: number[] = [];
   const fields = new Varints(edit);
   while (fields.at < edit.length) {
+    const start = fields.at;
     const tag = fields.next();
     switch (tag) {
       case comparatorTag:
@@ -83,7 +99,7 @@ function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
       case nextFileTag:
       case lastSequenceTag:
       case previousLogTag:
-        numbers.set(tag, fields.next());
+        numbers.push([tag, fields.next()]);
         break;
       case compactPointerTag:
         fields.next();
@@ -95,8 +111,9 @@ function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
         break;
       case newFileTag: {
         const [, table] = [fields.next(), fields.next(), fields.next()];
-        added.set(table, fields.nextText().slice(0, -keySuffixBytes));
+        const firstKey = fields.nextText().slice(0, -keySuffixBytes);
         fields.skipText();
+        added.push([table, { firstKey, field: edit.toString("latin1", start, fields.at) }]);
         break;
       }
       default:
@@ -113,14 +130,18 @@ export interface FlushedTable {
   readonly lastKey: Buffer;
 }
 
-/** An edit that replaces all logs by tables of level 0. `logNumber` must be above the numbers of all files. */
-export function encodeFlush(
+/**
+ * A manifest without the history of `old`, in which tables of level 0 replace all logs. `logNumber` must be above the
+ * numbers of all files. As in a new manifest of LevelDB, one edit lists the tables, and a second one completes it.
+ */
+export function encodeManifest(
+  old: Manifest,
   tables: readonly FlushedTable[],
   { logNumber, lastSequence }: Pick<Manifest, "logNumber" | "lastSequence">,
 ): Buffer {
-  return Buffer.concat([
-    encodeVarints(logNumberTag, logNumber, previousLogTag, 0, nextFileTag, logNumber + 1),
+  const listing = Buffer.concat([
     encodeVarints(lastSequenceTag, lastSequence),
+    ...old.tables.values().map(({ field }) => Buffer.from(field, "latin1")),
     ...tables.flatMap(({ number, bytes, firstKey, lastKey }) => [
       encodeVarints(newFileTag, 0, number, bytes, firstKey.length),
       firstKey,
@@ -128,4 +149,7 @@ export function encodeFlush(
       lastKey,
     ]),
   ]);
+  const first = encodeRecord(listing, 0);
+  const numbers = encodeVarints(logNumberTag, logNumber, previousLogTag, 0, nextFileTag, logNumber + 1);
+  return Buffer.concat([first, encodeRecord(numbers, first.length)]);
 }

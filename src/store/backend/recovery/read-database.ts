@@ -5,11 +5,12 @@ import {
   isUnreadable,
   memoryPageBytes,
   type ReadOnlyDisk,
+  type ReadOnlyFile,
 } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
 import { isLog, isTable } from "../database-files.ts";
 import { ContiguousBatches, compareVersions, readChanges } from "./batches.ts";
-import { type FileReader, findLiveFiles, type LiveFiles, listContent } from "./live-files.ts";
+import { findLiveFiles, type LiveFiles, listContent } from "./live-files.ts";
 import { scanRecords } from "./log-records.ts";
 import { type LevelVersion, readTable } from "./table.ts";
 
@@ -30,7 +31,7 @@ interface ReadDatabaseOptions {
 }
 
 interface Source extends ReadDatabaseOptions {
-  readonly disk: FileReader;
+  readonly disk: ReadOnlyDisk;
   readonly path: string;
 }
 
@@ -148,28 +149,32 @@ async function openTable(source: Source, name: string): Promise<Iterator<LevelVe
 }
 
 /** Returns zeros for the pages of a file that the medium cannot supply. */
-export function skipBadSectors(disk: ReadOnlyDisk, onDamage: (description: string) => void): FileReader {
+export function skipBadSectors(disk: ReadOnlyDisk, onDamage: (description: string) => void): ReadOnlyDisk {
   const ignoreUnreadable = (error: unknown): undefined => {
     if (!isUnreadable(error)) throw error;
   };
-  const readPages = async (path: string): Promise<Buffer> => {
-    onDamage(`${path} cannot be read completely`);
-    const file = await disk.open(path, "existing");
-    try {
-      const bytes = Buffer.alloc(await file.size());
+  const open = async (path: string): Promise<ReadOnlyFile> => {
+    const file = await disk.open(path, "existing").catch(ignoreUnreadable);
+    const size = async (): Promise<number> => (await file?.size().catch(ignoreUnreadable)) ?? 0;
+    const read = async (into: Buffer, position: number): Promise<number> => {
+      const count = await file?.read(into, position).catch(ignoreUnreadable);
+      if (count !== undefined) return count;
+      onDamage(`${path} cannot be read completely`);
+      const bytes = into.subarray(0, Math.max(0, (await size()) - position)).fill(0);
       for (let at = 0; at < bytes.length; at += memoryPageBytes) {
-        await file.read(bytes.subarray(at, at + memoryPageBytes), at).catch(ignoreUnreadable);
+        await file?.read(bytes.subarray(at, at + memoryPageBytes), position + at).catch(ignoreUnreadable);
       }
-      return bytes;
-    } finally {
-      await file.close();
-    }
+      return bytes.length;
+    };
+    return { read, size, close: async () => file?.close() };
   };
-  return {
-    readDirectory: (path) => disk.readDirectory(path),
-    readFile: async (path) =>
-      (await disk.readFile(path).catch(ignoreUnreadable)) ??
-      (await readPages(path).catch(ignoreUnreadable)) ??
-      Buffer.alloc(0),
+  const readFile = async (path: string): Promise<Buffer> => {
+    const whole = await disk.readFile(path).catch(ignoreUnreadable);
+    if (whole !== undefined) return whole;
+    const file = await open(path);
+    const bytes = Buffer.alloc(await file.size());
+    await file.read(bytes, 0).finally(() => file.close());
+    return bytes;
   };
+  return { open, readFile, readDirectory: (path) => disk.readDirectory(path) };
 }

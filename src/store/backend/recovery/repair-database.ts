@@ -4,9 +4,9 @@
 // a power failure any unsynced page may be missing while later ones are there, and LevelDB skips the gap: it would
 // apply changes without the earlier ones. So everything after the first gap is cut off. It was not durable, and is
 // replayed from the member's WAL.
-import { type Disk, isMissingFile, isUnreadable, writeFile } from "../../../platform/base/index.ts";
+import { type Disk, isMissingFile, isUnreadable, type ReadOnlyDisk, writeFile } from "../../../platform/base/index.ts";
 import { ContiguousBatches } from "./batches.ts";
-import { type FileReader, findLiveFiles, listContent } from "./live-files.ts";
+import { findLiveFiles, listContent } from "./live-files.ts";
 import { isUnfinishedAppend } from "./log-records.ts";
 
 interface RepairResult {
@@ -34,15 +34,18 @@ export async function repairDatabase(disk: Disk, path: string, { wasComplete = f
 }
 
 /** Describes where a repair would cut off more than an unfinished append. Changes nothing. */
-export async function findGap(disk: FileReader, path: string): Promise<string | undefined> {
+export async function findGap(disk: ReadOnlyDisk, path: string): Promise<string | undefined> {
   const files = await findLiveFiles(disk, path);
   if (files === undefined) return undefined;
   const { manifest, logs } = files;
+  const describe = (name: string, end: number): string =>
+    `damage or a power failure has left a gap in ${name} at offset ${end}`;
+  if (manifest.hasGap) return describe(manifest.name, manifest.end);
   const contiguous = new ContiguousBatches();
-  for (const name of [manifest.name, ...logs]) {
+  for (const name of logs) {
     const bytes = await disk.readFile(`${path}/${name}`);
-    const end = name === manifest.name ? manifest.end : contiguous.read(bytes);
-    if (!isUnfinishedAppend(bytes, end)) return `damage or a power failure has left a gap in ${name} at offset ${end}`;
+    const validEnd = contiguous.read(bytes);
+    if (!isUnfinishedAppend(bytes, validEnd)) return describe(name, validEnd);
   }
   return undefined;
 }

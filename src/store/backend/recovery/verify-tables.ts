@@ -44,15 +44,16 @@ async function listCurrentFiles(disk: ReadOnlyDisk, path: string): Promise<strin
     const name = parseCurrent(await readIfExists(disk, `${path}/CURRENT`));
     if (name === undefined) throw new DamagedFileError(`${path}/CURRENT`, "is damaged or missing");
     if (name === missing) throw new DamagedFileError(`${path}/${name}`, "is missing");
-    const bytes = await readIfExists(disk, `${path}/${name}`);
-    if (bytes === undefined) {
-      // The database gets a new manifest when it is reopened after a full disk.
+    const file = await ifExists(`${path}/${name}`, (full) => disk.open(full, "existing"));
+    if (file === undefined) {
+      // The database gets a new manifest when it is reopened.
       missing = name;
       continue;
     }
-    const manifest = readManifest(bytes, () => true);
-    if (manifest === undefined || findRecordDamage(bytes) !== undefined)
-      throw new DamagedFileError(`${path}/${name}`, "is damaged");
+    const manifest = await ifExists(`${path}/${name}`, () =>
+      readManifest(file, () => true).finally(() => file.close()),
+    );
+    if (manifest === undefined || manifest.hasGap) throw new DamagedFileError(`${path}/${name}`, "is damaged");
     const { tables, logs } = selectFiles(manifest, await listContent(disk, path));
     return [...tables.map((table) => table.name), ...logs];
   }
@@ -69,7 +70,11 @@ async function verifyFile(disk: ReadOnlyDisk, { path, name }: { path: string; na
 }
 
 function readIfExists(disk: ReadOnlyDisk, path: string): Promise<Buffer | undefined> {
-  return disk.readFile(path).catch((cause: Error) => {
+  return ifExists(path, () => disk.readFile(path));
+}
+
+function ifExists<Result>(path: string, read: (path: string) => Promise<Result>): Promise<Result | undefined> {
+  return read(path).catch((cause: Error) => {
     if (isMissingFile(cause)) return undefined;
     throw isUnreadable(cause) ? new DamagedFileError(path, `is damaged: ${cause.message}`, { cause }) : cause;
   });

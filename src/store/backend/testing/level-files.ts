@@ -43,6 +43,8 @@ export interface SimulatedLevelOptions {
   readonly disk: MemoryDisk;
   /** Size of a memory table: the batch that finds it larger begins a new log. LevelDB's minimum is 64 KiB. */
   readonly writeBufferBytes: number;
+  /** See `LevelEngine`. @default writeBufferBytes */
+  readonly rotationBytes?: number;
   /** LevelDB's background thread starts its work when it resolves. @default at once */
   readonly backgroundTurn?: () => Promise<void>;
   /** The error of the next batch, if it is to fail. */

@@ -137,6 +137,7 @@ async function openPort(path: string, pairs: Pairs, parts: Parts): Promise<Level
           false,
         );
     },
+    tryReopen: async () => true,
     recover: async () => true,
     compact: () => Promise.resolve(),
     diskBytes: () => Promise.resolve([...pairs.values()].reduce((sum, v) => sum + v.length, 0)),

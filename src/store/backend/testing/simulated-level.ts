@@ -1,4 +1,4 @@
-import { isDiskFull } from "../../../platform/base/index.ts";
+import { assert, isDiskFull } from "../../../platform/base/index.ts";
 import { removeDatabaseFiles } from "../database-files.ts";
 import type { LevelEngine, LevelOperation, LevelPort, StoredBounds } from "../level-port.ts";
 import { flushLogs } from "../recovery/flush-logs.ts";
@@ -24,6 +24,7 @@ export function simulatedEngine(options: SimulatedLevelOptions): LevelEngine {
       const files = await LevelFiles.open(options, path, { create });
       return new SimulatedLevel(files, { options, path, reads: await LevelReads.open(files.pairs) });
     },
+    rotationBytes: options.rotationBytes ?? options.writeBufferBytes,
     verify: verifyOpenDatabase,
     remove: (path) => removeDatabaseFiles(options.disk, path),
   };
@@ -38,6 +39,7 @@ interface Parts {
 class SimulatedLevel implements LevelPort {
   readonly #parts: Parts;
   #files: LevelFiles;
+  readonly #snapshots = new Set<object>();
 
   constructor(files: LevelFiles, parts: Parts) {
     this.#files = files;
@@ -61,7 +63,9 @@ class SimulatedLevel implements LevelPort {
   }
 
   snapshot() {
-    return this.#parts.reads.snapshot();
+    const snapshot = this.#parts.reads.snapshot();
+    this.#snapshots.add(snapshot);
+    return { ...snapshot, close: () => snapshot.close().finally(() => this.#snapshots.delete(snapshot)) };
   }
 
   async batch(given: Iterable<LevelOperation>, options: { readonly sync: boolean }) {
@@ -87,17 +91,22 @@ class SimulatedLevel implements LevelPort {
   }
 
   async recover(bytes: number): Promise<boolean> {
-    const { options, path } = this.#parts;
+    const { options } = this.#parts;
     const neededBytes = bytes + 2 * options.writeBufferBytes + openingBytes;
     if ((await options.disk.freeBytes()) < neededBytes) return false;
+    return this.#reopen().catch((error: unknown) => (isDiskFull(error) ? false : Promise.reject(error)));
+  }
+
+  tryReopen(): Promise<boolean> {
+    assert(this.#snapshots.size === 0, "a rotation interrupts no snapshot");
+    return this.#reopen();
+  }
+
+  async #reopen(): Promise<true> {
+    const { options, path } = this.#parts;
     await this.#files.close();
-    try {
-      await flushLogs(options.disk, path);
-      this.#files = await LevelFiles.open(options, path, { create: false });
-    } catch (error) {
-      if (isDiskFull(error)) return false;
-      throw error;
-    }
+    await flushLogs(options.disk, path);
+    this.#files = await LevelFiles.open(options, path, { create: false });
     return true;
   }
 

@@ -24,10 +24,10 @@ export class LoneMember {
   }
 
   /** @throws {Error} If it does not start */
-  start(): Promise<Server> {
+  start(variables: Readonly<Record<string, string>> = {}): Promise<Server> {
     const { bin } = this.#workbench;
     const { path, env } = this.directory;
-    return startAlone({ bin, dataDir: join(path, "data"), flags: this.#flags, env });
+    return startAlone({ bin, dataDir: join(path, "data"), flags: this.#flags, env: { ...env, ...variables } });
   }
 
   recording(history: History): Recording {

@@ -6,6 +6,7 @@ import { firstStart } from "./first-start.ts";
 import { garbageCollection } from "./garbage-collection.ts";
 import { importing, takingOver } from "./import.ts";
 import { levelLogs } from "./level-logs.ts";
+import { levelRotation } from "./level-rotation.ts";
 import { membership } from "./membership.ts";
 import { migration } from "./migration.ts";
 import { restarts } from "./restarts.ts";
@@ -23,6 +24,7 @@ export const workloads: readonly Workload[] = [
   garbageCollection,
   compaction,
   levelLogs,
+  levelRotation,
   migration,
   restarts,
   restore,
