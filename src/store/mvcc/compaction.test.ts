@@ -3,9 +3,11 @@ import { test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { CompactionQueue, compactionJobsMax } from "./compaction.ts";
+import { EntryTable } from "./entry-table.ts";
 import { openStore } from "./mvcc-store.ts";
 import type { PageLease } from "./page.ts";
 import { neverCompacted } from "./revision.ts";
+import { readKeys, writeKeys } from "./testing/stored-keys.ts";
 
 test("jobs run in order and record the previous compact revision", () => {
   const queue = new CompactionQueue(neverCompacted, neverCompacted);
@@ -72,4 +74,27 @@ test("a watcher may pin a page during any pause of a compaction", async () => {
     assert.equal((await store.runCompaction()).removedRecords, 3);
     isOver = pauses <= pinnedAt;
   }
+});
+
+test("hot keys are compacted in bounded steps, while they are read and written", async (t) => {
+  const clock = Object.assign(new ManualClock(), { preempts: () => true, yield: () => turn().then(() => onPause()) });
+  let onPause = async (): Promise<void> => {};
+  const store = await openStore({ backend: await createMemoryBackend(), clock, compactionPauseMs: 0 });
+  const write = (count: number): void => {
+    for (let n = 0; n < count; n++) writeKeys(store, { a: `${n}`, b: n % 2 === 0 ? "" : undefined, c: "" });
+  };
+  write(5_000);
+  const revision = store.currentRevision;
+  write(3_000);
+  store.compact(revision);
+  const { hash, hashRevision } = await store.hashKv(0);
+  const { mock } = t.mock.method(EntryTable.prototype, "dropOlder");
+  onPause = async () => {
+    assert.ok(mock.calls.reduce((numbers, call) => numbers + call.arguments[1], 0) <= 2 * 1_000);
+    mock.resetCalls();
+    write(1);
+    assert.deepEqual(await readKeys(store, revision), { a: "4999", c: "" });
+  };
+  assert.equal((await store.runCompaction()).removedRecords, 3 * 5_000 - 2);
+  assert.equal((await store.hashKv(hashRevision)).hash, hash);
 });

@@ -4,12 +4,12 @@ import type { EntryId, EntryTable } from "./entry-table.ts";
 import type { History } from "./history.ts";
 import type { KeyIndex, SweepResult } from "./key-index.ts";
 import { scheduledCompactKey } from "./load.ts";
-import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
+import { type OlderList, olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { encodeEtcdRevision } from "./revision.ts";
 import type { Key } from "./store-contract.ts";
 
-/** The clock is also checked between records, because a single key may have millions of superseded records. */
-const recordsPerClockCheck = 1_000;
+/** One step drops about this many revisions from the index. A single key may have millions. */
+const stepRecords = 1_000;
 
 interface CompactionTarget {
   readonly index: KeyIndex;
@@ -39,13 +39,14 @@ export async function removeSuperseded(target: CompactionTarget, revision: numbe
   const examine = (id: EntryId): SweepResult => dropRevisions(index.table, id, { revision, dead });
   for (let from: Key | undefined = ""; from !== undefined; ) {
     if (isClosed()) return undefined;
-    from = index.sweep(from, examine);
+    const next = index.sweep(from, examine);
+    // After a full step, the same leaf may have more.
+    if (dead.length < 2 * stepRecords) from = next;
     // A key's records are removed oldest first. If a crash kept a put without its tombstone, the key would come back.
     for (let at = 0; at < dead.length; at += 2) {
       if (isClosed()) return undefined;
       removed.bytes += history.remove(dead[at]!, dead[at + 1]!);
       if (++removed.records % batchRecords === 0) await slicer.rest(pauseMs);
-      else if (removed.records % recordsPerClockCheck === 0 && slicer.isDue) await slicer.pause();
     }
     dead.length = 0;
     if (slicer.isDue) await slicer.pause();
@@ -59,36 +60,32 @@ interface Dropping {
   readonly dead: number[];
 }
 
-/** Drops the entry's superseded revisions from the index. */
+/** Drops the entry's superseded revisions from the index, oldest first, until the step is full. */
 function dropRevisions(table: EntryTable, id: EntryId, { revision, dead }: Dropping): SweepResult {
   const older = table.older(id);
   const mod = table.mod(id);
-  if (mod <= revision) {
-    if (older !== undefined) {
-      listOlder(older, older.length, dead);
-      table.setOlder(id, undefined);
+  if (older !== undefined) {
+    const end = mod <= revision ? older.length : findKept(older, revision);
+    let place = 0;
+    for (; place < end && dead.length < 2 * stepRecords; place += 2) {
+      const { main, sub } = olderRevision(older, place);
+      dead.push(main, sub);
     }
-    if (table.version(id) > 0) return "settled";
-    if (mod === revision) return "stale";
-    dead.push(mod, table.sub(id));
-    return "gone";
+    const hasMore = place < older.length;
+    table.dropOlder(id, place);
+    if (hasMore || mod > revision) return "stale";
   }
-  if (older === undefined) return table.version(id) > 0 ? "settled" : "stale";
-  const newest = olderAt(older, revision);
-  if (newest < 0) return "stale";
-  const isGone = olderIsTombstone(older, newest) && older[newest]! < revision;
-  const length = isGone ? newest + 2 : newest;
-  listOlder(older, length, dead);
-  table.setOlder(id, length === older.length ? undefined : older.slice(length));
-  return "stale";
+  if (table.version(id) > 0) return "settled";
+  if (mod >= revision) return "stale";
+  dead.push(mod, table.sub(id));
+  return "gone";
 }
 
-/** Lists the revisions in the first `length` numbers of `older`. */
-function listOlder(older: readonly number[], length: number, dead: number[]): void {
-  for (let place = 0; place < length; place += 2) {
-    const { main, sub } = olderRevision(older, place);
-    dead.push(main, sub);
-  }
+/** The place of the first earlier revision that a compaction keeps, for a key that was written after `revision`. */
+function findKept(older: OlderList, revision: number): number {
+  const newest = olderAt(older, revision);
+  if (newest < 0) return 0;
+  return olderIsTombstone(older, newest) && older.at(newest)! < revision ? newest + 2 : newest;
 }
 
 /**

@@ -39,7 +39,7 @@ test("rows of removed entries are reused and have no earlier revisions", () => {
   const ids = Array.from({ length: 20_000 }, () => table.add(written, made));
   assert.equal(new Set(ids).size, 20_000);
   const removed = ids[12_345]!;
-  table.setOlder(removed, [3, 0]);
+  table.supersede(removed, { ...written, main: 6 }, made);
   table.remove(removed);
   assert.equal(table.add(written, made), removed);
   assert.equal(table.older(removed), undefined);

@@ -1,5 +1,5 @@
 import { assert } from "../../platform/base/index.ts";
-import { OlderRevisionLists, packOlder } from "./older-revision-lists.ts";
+import { type OlderList, OlderRevisionLists, packOlder } from "./older-revision-lists.ts";
 import { blockBits, blockOf, type PageRef, pageRef, segmentNumberOf } from "./page.ts";
 
 // The metadata of all keys with a history, in rows of numbers outside the JavaScript heap: a third of the size of
@@ -98,7 +98,7 @@ export class EntryTable {
   }
 
   remove(id: EntryId): void {
-    this.setOlder(id, undefined);
+    this.dropOlder(id, this.older(id)?.length ?? 0);
     this.#free.push(id);
   }
 
@@ -152,17 +152,15 @@ export class EntryTable {
   }
 
   /** Earlier revisions, if any. */
-  older(id: EntryId): readonly number[] | undefined {
+  older(id: EntryId): OlderList | undefined {
     const handle = this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + olderAt]!;
     return handle === 0 ? undefined : this.#older.get(handle);
   }
 
-  /** @param older owned by the table from now on */
-  setOlder(id: EntryId, older: number[] | undefined): void {
+  /** Removes the first `count` numbers from the list of earlier revisions. */
+  dropOlder(id: EntryId, count: number): void {
     const words = this.#words[id >>> chunkShift]!;
     const at = (id & rowMask) * rowWords + olderAt;
-    const before = words[at]!;
-    if (before !== 0) this.#older.remove(before);
-    words[at] = older === undefined ? 0 : this.#older.add(older);
+    if (count > 0) words[at] = this.#older.dropFirst(words[at]!, count);
   }
 }

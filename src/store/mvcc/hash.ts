@@ -16,7 +16,7 @@ import type { History } from "./history.ts";
 import { entryOf, isStale, KeyIndex } from "./key-index.ts";
 import { readPutHead, readTombstone } from "./key-value.ts";
 import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
-import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
+import { type OlderList, olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import {
   compareRevisions,
   emptyStoreRevision,
@@ -31,6 +31,8 @@ import type { Key, KeyValueHash } from "./store-contract.ts";
 
 // etcd's hashes are CRC-32C over its raw bbolt key-values. A record is stored as the revision key (main u64 BE, `_`,
 // sub u64 BE, and `t` for a tombstone) and the encoded KeyValue.
+
+const skipsPerClockCheck = 1_000;
 
 interface HashTarget {
   readonly index: KeyIndex;
@@ -109,13 +111,20 @@ async function skipSuperseded(
   skipped: HistoryView,
   { index, slicer, range }: Omit<HashTarget, "history"> & { readonly range: HashedRange },
 ): Promise<number> {
-  let kept = 0;
+  let [kept, skips] = [0, 0];
   for (let from: Key | undefined = ""; from !== undefined; ) {
     const run = index.numbersFrom(from);
     for (const number of run.numbers) {
       // An entry that is not stale has no records to skip. It is only examined to learn whether any record is kept.
       if (kept > 0 && !isStale(number)) continue;
-      kept += markSkipped(index.table, entryOf(number), { range, skipped });
+      const { older, skippedEnd, isKept } = examineKey(index.table, entryOf(number), { range, skipped });
+      if (isKept) kept++;
+      // A key may have millions of revisions. During a pause, its list can only be appended to.
+      for (let place = 0; place < skippedEnd; place += 2) {
+        const { main, sub } = olderRevision(older, place);
+        skipped.skip(main, sub);
+        if (++skips % skipsPerClockCheck === 0 && slicer.isDue) await slicer.pause();
+      }
     }
     if (slicer.isDue) await slicer.pause();
     from = run.next;
@@ -123,30 +132,26 @@ async function skipSuperseded(
   return kept;
 }
 
-/** Marks the key's records to skip; returns 1 if one is kept, otherwise 0. */
-function markSkipped(
+/** Finds the earlier revisions to skip, and skips a compacted tombstone itself. */
+function examineKey(
   table: EntryTable,
   id: EntryId,
   { range, skipped }: { readonly range: HashedRange; readonly skipped: HistoryView },
-): number {
+): { readonly older: OlderList; readonly skippedEnd: number; readonly isKept: boolean } {
   const { revision, compactRevision, keepsTombstone } = range;
   const older = table.older(id) ?? [];
   const mod = table.mod(id);
   const isNewest = mod <= revision;
   const seen = isNewest ? older.length : olderAt(older, revision);
-  if (seen < 0) return 0;
-  const seenMain = isNewest ? mod : older[seen]!;
+  if (seen < 0) return { older, skippedEnd: 0, isKept: false };
+  const seenMain = isNewest ? mod : older.at(seen)!;
   const isTombstone = isNewest ? table.version(id) === 0 : olderIsTombstone(older, seen);
-  for (let place = 0; place < seen && older[place]! <= compactRevision; place += 2) {
-    const { main, sub } = olderRevision(older, place);
-    skipped.skip(main, sub);
-  }
-  if (!isTombstone) return 1;
-  if (seenMain <= compactRevision) {
+  if (isTombstone && seenMain <= compactRevision) {
     const sub = isNewest ? table.sub(id) : olderRevision(older, seen).sub;
     skipped.skip(seenMain, sub);
   }
-  return keepsTombstone && seenMain === revision ? 1 : 0;
+  const skippedEnd = Math.min(seen, olderAt(older, compactRevision) + 2);
+  return { older, skippedEnd, isKept: !isTombstone || (keepsTombstone && seenMain === revision) };
 }
 
 /** Maintenance.Hash omits these keys because they differ between members. `lineage` holds the time of a restore. */

@@ -143,7 +143,7 @@ export class StoreHeldHistory implements HeldHistory {
       if (table.mod(id) < main) continue;
       if (table.mod(id) === main) subs.push(table.sub(id));
       const older = table.older(id) ?? [];
-      for (let place = olderAt(older, main); place >= 0 && older[place] === main; place -= 2) {
+      for (let place = olderAt(older, main); place >= 0 && older.at(place) === main; place -= 2) {
         subs.push(olderRevision(older, place).sub);
       }
     }

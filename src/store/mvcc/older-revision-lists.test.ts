@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
+import { testSeed } from "../../platform/base/testing/test-run.ts";
 import { OlderRevisionLists, olderAt, olderIsTombstone, olderRevision, packOlder } from "./older-revision-lists.ts";
 
 test("lists of one revision and of many are found by handle, grow, and free their handles", () => {
@@ -23,11 +25,26 @@ test("lists of one revision and of many are found by handle, grow, and free thei
   assert.equal(lists.add([8, 0, 9, 0]), many);
 });
 
+test("a list agrees with an array while it grows and shrinks past the length at which its form changes", () => {
+  const random = new SeededRandom(testSeed);
+  const lists = new OlderRevisionLists();
+  const model = [0, 0];
+  for (let round = 0, main = 1, handle = lists.addOne(0, 0); round < 60; round++) {
+    for (let left = random.below(4_000); left > 0; left--, main++) {
+      handle = lists.push(handle, main, left);
+      model.push(main, left);
+    }
+    handle = lists.dropFirst(handle, model.splice(0, 2 * random.below(model.length / 2)).length);
+    const list = lists.get(handle);
+    assert.ok(list.length === model.length && model.every((number, at) => list.at(at) === number), `seed ${testSeed}`);
+  }
+});
+
 test("many lists can be stored", () => {
   const lists = new OlderRevisionLists();
   const names = Array.from({ length: 20_000 }, (_, n) => lists.addOne(n, n % 4));
   assert.equal(new Set(names).size, names.length);
-  assert.ok(names.every((name, n) => name > 0 && lists.get(name)[0] === n));
+  assert.ok(names.every((name, n) => name > 0 && lists.get(name).at(0) === n));
 });
 
 test("earlier revisions are found by main revision", () => {

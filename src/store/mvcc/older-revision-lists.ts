@@ -1,4 +1,5 @@
 import { IdTable } from "./id-table.ts";
+import { LongList } from "./long-list.ts";
 
 // Most keys with earlier revisions have just one: a delete, or a put between two compactions. Such a list is two
 // numbers outside the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted
@@ -7,17 +8,22 @@ import { IdTable } from "./id-table.ts";
 /** Each chunk takes 128 KiB. */
 const chunkShift = 13;
 const chunkLists = 1 << chunkShift;
+/** A list with more numbers becomes a `LongList`. A key that is never compacted may get a hundred million revisions. */
+const arrayLengthMax = 4_096;
 
-/** Lists of earlier revisions (see `packOlder`), by a numeric handle above 0. Handles of removed lists are reused. */
+/** A key's earlier revisions, oldest first, with two numbers each: main, and 2 * sub (+ 1 for a tombstone). */
+export type OlderList = Pick<readonly number[], "length" | "at">;
+
+/** Lists of earlier revisions, by a numeric handle above 0. Handles of removed lists are reused. */
 export class OlderRevisionLists {
   readonly #single: Float64Array[] = [];
   readonly #freeSingle: number[] = [];
   #singleEnd = 0;
-  readonly #many = new IdTable<number[]>();
+  readonly #many = new IdTable<number[] | LongList>();
 
   /** @param older not empty; owned by the lists from now on */
-  add(older: number[]): number {
-    return older.length === 2 ? this.addOne(older[0]!, older[1]!) : (this.#many.add(older) + 1) * 2;
+  add(older: number[] | LongList): number {
+    return older.length === 2 ? this.addOne(older.at(0)!, older.at(1)!) : (this.#many.add(older) + 1) * 2;
   }
 
   addOne(main: number, packed: number): number {
@@ -30,7 +36,11 @@ export class OlderRevisionLists {
     return place * 2 + 1;
   }
 
-  get(handle: number): readonly number[] {
+  get(handle: number): OlderList {
+    return this.#find(handle);
+  }
+
+  #find(handle: number): number[] | LongList {
     if (handle % 2 === 0) return this.#many.get(handle / 2 - 1);
     const place = handle >>> 1;
     const chunk = this.#single[place >>> chunkShift]!;
@@ -40,13 +50,29 @@ export class OlderRevisionLists {
 
   /** Appends a revision to the list. Returns its handle, which may have changed. */
   push(handle: number, main: number, packed: number): number {
-    if (handle % 2 === 0) {
-      this.#many.get(handle / 2 - 1).push(main, packed);
+    const before = this.#find(handle);
+    if (handle % 2 === 0 && (before instanceof LongList || before.length < arrayLengthMax)) {
+      before.push(main, packed);
       return handle;
     }
-    const before = this.get(handle);
+    const grown = [...(before as number[]), main, packed];
     this.remove(handle);
-    return this.add([...before, main, packed]);
+    return this.add(grown.length > arrayLengthMax ? new LongList(grown) : grown);
+  }
+
+  /** Removes the first `count` numbers. Returns the list's handle, which may have changed, or 0 if nothing is left. */
+  dropFirst(handle: number, count: number): number {
+    const before = this.#find(handle);
+    const length = before.length - count;
+    if (before instanceof LongList && length > arrayLengthMax / 2) {
+      before.dropFirst(count);
+      return handle;
+    }
+    this.remove(handle);
+    if (length === 0) return 0;
+    return this.add(
+      Array.isArray(before) ? before.slice(count) : Array.from({ length }, (_, at) => before.at(count + at)!),
+    );
   }
 
   remove(handle: number): void {
@@ -55,29 +81,26 @@ export class OlderRevisionLists {
   }
 }
 
-// A key's earlier revisions are one array of numbers, oldest first, two numbers each: main, and 2 * sub (+ 1 for a
-// tombstone).
-
 export function packOlder(sub: number, isTombstone: boolean): number {
   return sub * 2 + (isTombstone ? 1 : 0);
 }
 
 /** Index (an even number) of the newest earlier revision with main <= `main`; -2 if all are newer. */
-export function olderAt(older: readonly number[], main: number): number {
+export function olderAt(older: OlderList, main: number): number {
   let low = 0;
   let high = older.length / 2;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (older[middle * 2]! <= main) low = middle + 1;
+    if (older.at(middle * 2)! <= main) low = middle + 1;
     else high = middle;
   }
   return low * 2 - 2;
 }
 
-export function olderRevision(older: readonly number[], place: number): { main: number; sub: number } {
-  return { main: older[place]!, sub: Math.floor(older[place + 1]! / 2) };
+export function olderRevision(older: OlderList, place: number): { main: number; sub: number } {
+  return { main: older.at(place)!, sub: Math.floor(older.at(place + 1)! / 2) };
 }
 
-export function olderIsTombstone(older: readonly number[], place: number): boolean {
-  return older[place + 1]! % 2 === 1;
+export function olderIsTombstone(older: OlderList, place: number): boolean {
+  return older.at(place + 1)! % 2 === 1;
 }
