@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { getHeapStatistics } from "node:v8";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { FakeTcp } from "../base/testing/test-budget.ts";
 import { chooseBudgetBytes, openClientMemory } from "./client-memory.ts";
@@ -9,7 +10,7 @@ import { Metrics } from "./metrics/metrics.ts";
 const mib = 2 ** 20;
 const size = { configuredBytes: 0, runtimeBytes: 96 * mib, requestBytesMax: 2 * mib };
 
-function setUp() {
+function setUp(configuredBytes = 160 * mib) {
   const [clock, metrics] = [new ManualClock(), new Metrics()];
   const warnings: unknown[] = [];
   const logger = { debug() {}, info() {}, error() {}, warn: (_: string, fields: unknown) => warnings.push(fields) };
@@ -23,7 +24,7 @@ function setUp() {
     socketBytes: () => process.socketBytes,
     tcp,
   };
-  const budget = openClientMemory({ ...size, configuredBytes: 160 * mib }, deps);
+  const budget = openClientMemory({ ...size, configuredBytes }, deps);
   const hold = (address: string, bytes: number) => {
     const client = { address, drop: () => reservation.close() };
     const reservation = budget.open(client, 0)!.reserve(client, "reads");
@@ -91,4 +92,13 @@ test("socket buffers are charged while the cgroup reports many, and limited furt
   assert.deepEqual(await poll(20 * mib), [20, 320]);
   assert.deepEqual(await poll(90 * mib), [90, 16]);
   assert.deepEqual(await poll(mib), [0, 320]);
+});
+
+test("a budget that is far larger than V8's heap shrinks to what the heap can hold", async () => {
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  const { clock, budget, process, hold } = setUp(32 * heapBytes);
+  hold("a:1", heapBytes / 2);
+  process.excessBytes = heapBytes / 10;
+  await clock.advance(2_000);
+  assert.ok(budget.bytesMax < heapBytes / 2);
 });

@@ -12,7 +12,7 @@ import {
 import { collectGarbage } from "./garbage-limiter.ts";
 import { LogRateLimiter } from "./log-rate-limiter.ts";
 import { memoryLimitBytes, readSocketBytes } from "./memory.ts";
-import { followPressure, readExcessBytes } from "./memory-pressure.ts";
+import { followPressure, limitToHeap, readExcessBytes } from "./memory-pressure.ts";
 import type { memoryMetrics } from "./metrics/memory-metrics.ts";
 import type { InstrumentsOf } from "./metrics/rows.ts";
 import { loadTcpSockets } from "./tcp-sockets.ts";
@@ -101,7 +101,8 @@ export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): Memo
     const nowMs = clock.monotonicMs();
     const hasFullSockets = socketBytes() > budget.fullBytes / 16;
     sockets.update({ isCounted: hasFullSockets });
-    const isBusy = hasFullSockets || budget.usedBytes > budget.fullBytes / 16 || budget.bytesMax < budget.fullBytes;
+    const isBusy =
+      hasFullSockets || budget.usedBytes > limitToHeap(budget.fullBytes) / 16 || budget.bytesMax < budget.fullBytes;
     if (isBusy) {
       if (nowMs >= collectAtMs && excessBytes() > 0) {
         collectGarbage();

@@ -9,6 +9,7 @@ import { memoryLimitBytes, readSocketBytes } from "./memory.ts";
 const anonymousShareMax = 0.75;
 /** Beyond this share of its own limit, V8 does little but collect garbage. */
 const heapShareMax = 0.7;
+let heapLimitBytes: number | undefined;
 
 /**
  * Returns the bytes by which the process exceeds its memory target, or a negative number if it has room. Mapped files
@@ -20,6 +21,15 @@ export function readExcessBytes(): number {
     readAnonymousBytes() + readSocketBytes() - anonymousShareMax * memoryLimitBytes(),
     heapBytes - heapShareMax * heapBytesMax,
   );
+}
+
+/**
+ * The part of a budget that clients can fill with objects, such as watchers. V8's heap ends at about 4 GiB on any
+ * machine, so thresholds that are fractions of a larger budget would come too late.
+ */
+export function limitToHeap(budgetBytes: number): number {
+  heapLimitBytes ??= getHeapStatistics().heap_size_limit;
+  return Math.min(budgetBytes, heapLimitBytes);
 }
 
 /** Whether half of the memory limit is free. That is more than the default budget for clients. */
@@ -48,6 +58,6 @@ export function followPressure(
   if (excessBytes > 0) {
     // Lowering a mostly unused budget would have no effect, so it is first cut to twice the bytes in use.
     const lowered = Math.min(bytesMax, 2 * usedBytes) - Math.min(excessBytes, bytesMax / 4);
-    budget.resize(Math.floor(Math.max(bytesMin, fullBytes / 8, lowered)));
+    budget.resize(Math.floor(Math.max(bytesMin, limitToHeap(fullBytes) / 8, lowered)));
   } else if (bytesMax < fullBytes) budget.resize(Math.ceil(bytesMax + Math.min(fullBytes / 32, -excessBytes / 4)));
 }
