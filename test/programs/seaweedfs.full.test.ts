@@ -1,4 +1,5 @@
 // Copies of backups in a real S3 server, which checks signatures and checksums.
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -6,14 +7,16 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import { createBackupEntry } from "../../src/admin/backup/backup-directory.ts";
 import { openCopyStore } from "../../src/admin/backup/copies.ts";
 import { partBytes } from "../../src/admin/backup/limits.ts";
+import { listCopies, toStem } from "../../src/admin/backup/list-copies.ts";
 import { signedHeaders } from "../../src/admin/backup/s3-signature.ts";
 import { findPoint } from "../../src/admin/restore/find-point.ts";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../src/platform/base/testing/test-run.ts";
-import { checkIncrementalCopies, createBucketSite } from "../admin/backup/bucket-site.ts";
+import { checkIncrementalCopies, createBucketSite, listAll } from "../admin/backup/bucket-site.ts";
 import { BackupPlace } from "../admin/backup/etcdctl-backup.ts";
 import { startOn } from "../bin/etcdutl/etcdutl.ts";
 import { eventually } from "../support/cluster/eventually.ts";
@@ -73,7 +76,7 @@ test("SeaweedFS stores, lists and returns the copies", async (t) => {
   const [file, again] = [join(directory, "file"), join(directory, "again")];
 
   await t.test("a wrong key is rejected", async () => {
-    await assert.rejects((await open("any", "wrong")).list(), /SignatureDoesNotMatch/);
+    await assert.rejects(listAll(await open("any", "wrong")), /SignatureDoesNotMatch/);
   });
 
   await t.test("a file in parts, below a prefix that needs escaping", async () => {
@@ -81,7 +84,7 @@ test("SeaweedFS stores, lists and returns the copies", async (t) => {
     const bytes = new SeededRandom(testSeed).bytes(partBytes + 5);
     await writeFile(file, bytes);
     await store.put(file, "large");
-    assert.deepEqual(await store.list(), [{ name: "large", sizeBytes: bytes.length }]);
+    assert.deepEqual(await listAll(store), [{ name: "large", sizeBytes: bytes.length }]);
     await store.get("large", again);
     assert.ok((await readFile(again)).equals(bytes));
     await assert.rejects(store.get("missing", again), /NoSuchKey/);
@@ -90,12 +93,17 @@ test("SeaweedFS stores, lists and returns the copies", async (t) => {
   await t.test("more than a page of names, without those of a nested prefix", async () => {
     const store = await open("many");
     await writeFile(file, "");
-    const names = Array.from({ length: keys }, (_, n) => String(n).padStart(4, "0"));
+    const names = Array.from({ length: keys }, (_, n) => createBackupEntry(new Date(n * 3_600_000), n).name);
     for (const name of [...names, "nested/other"]) await store.put(file, name);
     assert.deepEqual(
-      (await store.list()).map(({ name }) => name),
+      (await listAll(store)).map(({ name }) => name),
       names,
     );
+    const found = await listCopies(store, {
+      stems: new Set([toStem(names[7]!)]),
+      isEnough: ({ length }) => length > 1,
+    });
+    assert.deepEqual(found.map(({ name }) => name).sort(), [names[7], ...names.slice(-2)]);
   });
 
   await t.test("changes are copied in pieces, and joined again", async (t) => {

@@ -31,6 +31,12 @@ export function parseOffset(position: string): number {
   return Number.parseInt(position, 10);
 }
 
+/** The name of the change file, if this is the name of a piece. */
+export function findFileOfPiece(name: string): string | undefined {
+  const stem = form.exec(name)?.[1];
+  return stem && `${stem}.changes`;
+}
+
 /** Selects the names that are pieces, and groups them by change file in order of their start position. */
 export function groupPieces(names: Iterable<string>): Map<string, Piece[]> {
   const pieces = [...names].sort().flatMap((name): Piece[] => {

@@ -12,6 +12,7 @@ import { type CopySettings, openCopyStore } from "./copies.ts";
 import type { CopyStore } from "./copy-store.ts";
 import { type Encryption, encryptedSuffix, openEncryption, withoutEncryptedSuffix } from "./encryption.ts";
 import { quietBytesMax, roundsPerListingMax } from "./limits.ts";
+import { listCopies, toStem } from "./list-copies.ts";
 import { readClusterState, recallCluster } from "./state-files.ts";
 
 interface CopierOptions {
@@ -37,9 +38,11 @@ interface Round {
 
 export class Copier {
   readonly #options: CopierOptions;
-  /** The names and sizes of the stored copies. A listing takes many requests, so it is cached for several rounds. */
+  /** The copies of the local backups and of the newest one. A listing takes many requests, so it is cached. */
   #there = new Map<string, number | undefined>();
   #roundsUntilListing = 0;
+  /** The stems of the local backups and change files. */
+  #stems: ReadonlySet<string> = new Set();
   /** The name of the last failed upload. A copy command may have left a partial file under that name. */
   #failedName: string | undefined;
 
@@ -57,6 +60,9 @@ export class Copier {
     const entries = await readdir(directory, { withFileTypes: true });
     const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name);
     const backups = isRecorder && entries.some(({ name }) => name === scratchName) ? [] : parseBackups(names);
+    const stems = new Set(names.filter((name) => parseStem(name) !== undefined).map(toStem));
+    if (!stems.isSubsetOf(this.#stems)) this.#roundsUntilListing = 0;
+    this.#stems = stems;
     const round = await this.#begin(backups);
     const attempt = (name: string, work: Promise<void>): Promise<void> =>
       work.catch(async (error: Error) => {
@@ -101,7 +107,8 @@ export class Copier {
 
   async #list(store: CopyStore): Promise<void> {
     this.#roundsUntilListing = 0;
-    const copies = (await store.list()).filter(
+    const isEnough = (names: readonly string[]): boolean => parseBackups(names.map(withoutEncryptedSuffix)).length > 0;
+    const copies = (await listCopies(store, { stems: this.#stems, isEnough })).filter(
       ({ name, sizeBytes }) => name !== this.#failedName || sizeBytes !== undefined,
     );
     this.#there = new Map(copies.map(({ name, sizeBytes }) => [name, sizeBytes]));

@@ -43,7 +43,8 @@ export async function openCopyStore(settings: CopySettings, owner?: Account): Pr
   return {
     place: store.place,
     isConcurrent: true,
-    list: () => store.list(),
+    isSorted: store.isSorted,
+    scan: (range, visit) => store.scan(range, visit),
     put: (file, name) => actAs(owner, () => store.put(file, name)),
     get: (name, file) => actAs(owner, () => store.get(name, file)),
   };

@@ -1,7 +1,8 @@
-import { execFile } from "node:child_process";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { type Account, childOptions } from "../../platform/host/index.ts";
-import { attemptsMax, commandMsMax, copyRetryMs, listingBytesMax } from "./limits.ts";
+import { attemptsMax, commandMsMax, copyRetryMs } from "./limits.ts";
 
 /** Remote storage for backups: an S3 bucket, or a command. */
 export interface CopyStore {
@@ -9,11 +10,19 @@ export interface CopyStore {
   readonly place: string;
   /** Whether several downloads may run at once. */
   readonly isConcurrent?: boolean;
-  list(): Promise<readonly Copy[]>;
+  /** Whether `scan` visits the names in order. Otherwise it ignores the range and the result of `visit`. */
+  readonly isSorted?: boolean;
+  /** Visits the copies while `visit` returns true. A retry may visit some again. See `listCopies`. */
+  scan(range: NameRange, visit: (copy: Copy) => boolean): Promise<void>;
   /** Uploads a file. Callers never use one name for different contents. */
   put(path: string, name: string): Promise<void>;
   /** Writes a new file, which is complete when it resolves. */
   get(name: string, path: string): Promise<void>;
+}
+
+export interface NameRange {
+  readonly prefix?: string;
+  readonly after?: string;
 }
 
 export interface Copy {
@@ -28,6 +37,9 @@ export interface Copy {
 //   COMMAND list             print the names, one per line
 //   COMMAND get NAME PATH    write the copy to this new file
 
+/** Only the end of a longer line, or of a longer error output, is kept. */
+const lineLengthMax = 4_096;
+
 export class CommandStore implements CopyStore {
   readonly place: string;
   readonly #owner: Account | undefined;
@@ -38,23 +50,22 @@ export class CommandStore implements CopyStore {
     this.#owner = owner;
   }
 
-  async list(): Promise<Copy[]> {
-    const names = (await this.#run("list")).split("\n").map((line) => line.trim());
-    return names.filter((name) => name !== "").map((name) => ({ name, sizeBytes: undefined }));
+  scan(_: NameRange, visit: (copy: Copy) => boolean): Promise<void> {
+    return this.#run(["list"], (line) => visit({ name: line.trim(), sizeBytes: undefined }));
   }
 
   async put(path: string, name: string): Promise<void> {
-    await this.#run("put", path, name);
+    await this.#run(["put", path, name]);
   }
 
   async get(name: string, path: string): Promise<void> {
-    await this.#run("get", name, path);
+    await this.#run(["get", name, path]);
   }
 
-  async #run(...args: readonly string[]): Promise<string> {
+  async #run(args: readonly string[], onLine?: (line: string) => void): Promise<void> {
     for (let count = 1, waitMs: number = copyRetryMs.first; ; count++) {
       try {
-        return await this.#runOnce(args);
+        return await this.#runOnce(args, onLine);
       } catch (error) {
         const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
         if (isMissing || count === attemptsMax) throw error;
@@ -64,15 +75,33 @@ export class CommandStore implements CopyStore {
     }
   }
 
-  #runOnce(args: readonly string[]): Promise<string> {
-    const options = { maxBuffer: listingBytesMax, timeout: commandMsMax, ...childOptions(this.#owner) };
-    return new Promise((resolve, reject) => {
-      execFile(this.place, args, options, (error, stdout, stderr) => {
-        if (error === null) return resolve(stdout);
-        const reason = stderr.trim().split("\n").at(-1) || error.message;
-        const failure = new Error(`${this.place} ${args[0]}: ${reason}`, { cause: error });
-        reject(Object.assign(failure, { code: error.code }));
-      });
+  async #runOnce(args: readonly string[], onLine: ((line: string) => void) | undefined): Promise<void> {
+    const child = spawn(this.place, args, childOptions(this.#owner));
+    const timer = setTimeout(() => {
+      child.kill();
+      // A process that the command has started may keep the pipes open.
+      for (const pipe of child.stdio) pipe?.destroy();
+    }, commandMsMax);
+    let [rest, stderr] = ["", ""];
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => {
+      const lines = (rest + text).split("\n");
+      rest = lines.pop()!.slice(-lineLengthMax);
+      for (const line of lines) onLine?.(line);
     });
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+      stderr = (stderr + text).slice(-lineLengthMax);
+    });
+    try {
+      const [code, signal] = await once(child, "close");
+      if (code !== 0)
+        throw new Error(stderr.trim().split("\n").at(-1) || `it has ended with ${signal ?? `status ${code}`}`);
+    } catch (cause) {
+      const { message, code } = cause as NodeJS.ErrnoException;
+      throw Object.assign(new Error(`${this.place} ${args[0]}: ${message}`, { cause }), { code });
+    } finally {
+      clearTimeout(timer);
+    }
+    // A command that fails may end in the middle of a name.
+    if (rest !== "") onLine?.(rest);
   }
 }

@@ -7,17 +7,18 @@ import { errorMessage } from "../../platform/base/index.ts";
 import { type Account, actAs, hostDisk, makeNamesDurable, pathExists, replaceFile } from "../../platform/host/index.ts";
 import { type Backup, handOverBackups, markerName, parseBackups, prepareBackupDirectory } from "./backup-directory.ts";
 import { backupStem, type ChangeFileName, parseChangeFileName } from "./change-file.ts";
-import { findChain, groupPieces, type Piece, parseOffset } from "./change-pieces.ts";
+import { findChain, findFileOfPiece, groupPieces, type Piece, parseOffset } from "./change-pieces.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
 import { type Decryption, encryptedSuffix, withoutEncryptedSuffix } from "./encryption.ts";
 import { downloadsMax } from "./limits.ts";
+import { listCopies, toStem } from "./list-copies.ts";
 import { type ChosenPoint, choosePoint, findBase, type RestoreTarget } from "./recorded.ts";
-import { selectTimeWindow } from "./revision-at-time.ts";
+import { coversTime, selectTimeWindow } from "./revision-at-time.ts";
 
 interface FetchOptions {
   readonly directory: string;
   readonly store: CopyStore;
-  /** The result of `store.list`. */
+  /** The result of `listForRestore`. */
   readonly copies: readonly Copy[];
   /** If this is undefined, encrypted copies are skipped. */
   readonly decryption?: Decryption | undefined;
@@ -38,6 +39,28 @@ interface Fetch extends FetchOptions {
   readonly fetched: Fetched;
 }
 
+/** Lists the copies from the newest backup back to the target, with all pieces of the changes that lead to it. */
+export async function listForRestore(
+  target: RestoreTarget,
+  { store, directory }: Pick<FetchOptions, "store" | "directory">,
+): Promise<Copy[]> {
+  const isEnough = (names: readonly string[]): boolean =>
+    target.kind === "time"
+      ? coversTime(listFiles(names), target.atMs)
+      : findBase(parseBackups(listFiles(names)), target) !== undefined;
+  const copies = await listCopies(store, { isEnough });
+  const needed = await selectChangeFiles(listFiles(copies.map(({ name }) => name)), { target, directory });
+  const stems = new Set(needed.map(({ backup }) => backup));
+  const pieces = stems.size === 0 ? [] : await listCopies(store, { stems });
+  // A backup that was copied between the two listings is left out, as its pieces are not listed.
+  return copies.concat(pieces.filter(({ name }) => stems.has(toStem(name))));
+}
+
+/** The names of the files that these copies are from. */
+function listFiles(names: readonly string[]): string[] {
+  return [...new Set(names.map((name) => findFileOfPiece(name) ?? withoutEncryptedSuffix(name)))];
+}
+
 /**
  * Downloads the change files first, and then the snapshot. The changes determine which snapshot is needed, and an
  * interrupted download must not leave a snapshot that seems to be the latest state because its changes are missing.
@@ -54,11 +77,9 @@ export async function fetchForRestore(
   const byName = new Map(copies.map((copy) => [copy.name, copy]));
   const fetch: Fetch = { ...options, owner, byName, fetched: { names: [], skipped: [], disconnected: [] } };
   const pieces = groupPieces(byName.keys());
-  const elsewhere = [...new Set([...copies.map(({ name }) => withoutEncryptedSuffix(name)), ...pieces.keys()])];
-  const isNeeded = selectNeeded([...elsewhere, ...(await readdir(directory))], target);
+  const elsewhere = listFiles([...byName.keys()]);
   const revisionMax = target.kind === "revision" ? target.revision : Number.POSITIVE_INFINITY;
-  for (const file of elsewhere.sort().flatMap((name) => parseChangeFileName(name) ?? [])) {
-    if (!isNeeded(file) || file.firstRevision > revisionMax) continue;
+  for (const file of await selectChangeFiles(elsewhere, { target, directory })) {
     // Release 1.0 copied whole files instead of pieces, so both forms are tried.
     await fetchWhole(file.name, fetch);
     await fetchPieces(file.name, { ...fetch, pieces: pieces.get(file.name) ?? [], revisionMax });
@@ -67,6 +88,17 @@ export async function fetchForRestore(
   if (!(chosen instanceof Error)) await fetchBackup(chosen.backup, fetch);
   if (owner === undefined) await handOverBackups(directory);
   return { ...fetch.fetched, chosen };
+}
+
+async function selectChangeFiles(
+  elsewhere: readonly string[],
+  { target, directory }: { readonly target: RestoreTarget; readonly directory: string },
+): Promise<ChangeFileName[]> {
+  return elsewhere
+    .toSorted()
+    .flatMap((name) => parseChangeFileName(name) ?? [])
+    .filter(selectNeeded([...elsewhere, ...(await readdir(directory))], target))
+    .filter(({ firstRevision }) => target.kind !== "revision" || firstRevision <= target.revision);
 }
 
 function selectNeeded(names: readonly string[], target: RestoreTarget): (file: ChangeFileName) => boolean {

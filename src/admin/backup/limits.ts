@@ -44,8 +44,8 @@ export const copyRetryAgeMsMax = 23 * 60 * 60 * 1_000;
 export const idleMsMax = 60_000;
 /** Maximum size of a response, except for file downloads. */
 export const responseBytesMax = 16 << 20;
-/** Maximum size of the listing of all copies, which is enough for the pieces of about a year. */
-export const listingBytesMax = 256 << 20;
+/** The size of the first page of a listing that starts after some name. A search mostly needs only one name. */
+export const searchKeysMax = 10;
 /** How long a backup waits for the listing of the copies, which it uses to choose a name that sorts last. */
 export const namingWaitMsMax = 15_000;
 /** The recorder lists the copies again after this many rounds. */

@@ -25,6 +25,7 @@ import {
 import { downloadSnapshot } from "./download-snapshot.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
 import { clockErrorMsMax, copyRetryAgeMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
+import { listCopies, toStem } from "./list-copies.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
 import { isReachedByChanges } from "./resume-position.ts";
@@ -261,7 +262,7 @@ interface Attempt extends BackupOptions {
 }
 
 /**
- * Lists the backups in the copy store, which may come from a machine with a different clock. Errors are ignored here:
+ * Lists the newest backups in the copy store, which may come from a machine with another clock. Errors are ignored:
  * an unreachable bucket must not prevent the backup, and the later attempt to copy reports it.
  */
 async function listCopiedBackups(
@@ -271,10 +272,10 @@ async function listCopiedBackups(
   if (copies === undefined) return [];
   const { openCopyStore } = await import("./copies.ts");
   const listing = openCopyStore(copies, owner)
-    .then((store) => store.list())
+    .then((store) => listCopies(store, { isEnough: (names) => names.length > 0 }))
     .catch(() => []);
   const found = await unlessAborted(Promise.race([listing, pause(namingWaitMsMax, [], { ref: false })]), signal);
-  return [...new Set(found.map(({ name }) => name.split(".")[0]!))].flatMap((stem) => parseStem(stem) ?? []);
+  return [...new Set(found.map(({ name }) => toStem(name)))].flatMap((stem) => parseStem(stem) ?? []);
 }
 
 /** The time in the name is a logical clock: it is after that of every known backup. */

@@ -2,7 +2,7 @@
 // timestamps come from a clock that may have jumped. Every place where the timestamps cross the given time is therefore
 // a candidate, and an ambiguous result is an error.
 import { join } from "node:path";
-import { isInOrder, nameStepMs, parseBackups } from "./backup-directory.ts";
+import { type Backup, isInOrder, nameStepMs, parseBackups } from "./backup-directory.ts";
 import { backupStem, type ChangeFileName, parseChangeFileName, readFrames } from "./change-file.ts";
 import { clockErrorMsMax } from "./limits.ts";
 
@@ -31,10 +31,7 @@ export function formatGap({ from, to, lastMs, atMs }: Gap): string {
  * search. A time is not trusted if it is in the future, or was adjusted to sort just after the previous backup.
  */
 export function selectTimeWindow(names: readonly string[], atMs: number): Set<string> {
-  const backups = parseBackups(names)
-    .reverse()
-    .map((backup, n, all) => ({ ...backup, isMoved: backup.takenAtMs - (all[n - 1]?.takenAtMs ?? 0) <= nameStepMs }))
-    .filter(isInOrder);
+  const backups = listDated(names);
   const at = backups.findLastIndex(({ takenAtMs, isMoved }) => takenAtMs <= atMs && !isMoved);
   const later = backups.filter(({ takenAtMs }) => takenAtMs > atMs);
   const isOpenEnded = later.some(({ takenAtMs, isMoved }) => isMoved || takenAtMs > Date.now());
@@ -45,6 +42,21 @@ export function selectTimeWindow(names: readonly string[], atMs: number): Set<st
   return new Set(
     stems.filter((stem) => stem >= backupStem(first.name) && (last === undefined || stem <= backupStem(last.name))),
   );
+}
+
+/**
+ * Whether older names would not change `selectTimeWindow`. It needs two backups before the time, and a third shows
+ * that their names can be trusted.
+ */
+export function coversTime(names: readonly string[], atMs: number): boolean {
+  return listDated(names).filter(({ takenAtMs, isMoved }) => takenAtMs <= atMs && !isMoved).length >= 3;
+}
+
+function listDated(names: readonly string[]): (Backup & { readonly isMoved: boolean })[] {
+  return parseBackups(names)
+    .reverse()
+    .map((backup, n, all) => ({ ...backup, isMoved: backup.takenAtMs - (all[n - 1]?.takenAtMs ?? 0) <= nameStepMs }))
+    .filter(isInOrder);
 }
 
 /** At `atMs`, the recording advanced from revision `before` to `revision`. */

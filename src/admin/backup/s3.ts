@@ -11,8 +11,8 @@ import { unbracketHost } from "../../platform/address/index.ts";
 import { errorMessage } from "../../platform/base/index.ts";
 import { createServiceAgent, type Environment, findHttpProxy } from "../../platform/dial/index.ts";
 import { CertificateError, type TrustStore } from "../../platform/x509/index.ts";
-import type { Copy, CopyStore } from "./copy-store.ts";
-import { attemptsMax, copyRetryMs, idleMsMax, listingBytesMax, partBytes } from "./limits.ts";
+import type { Copy, CopyStore, NameRange } from "./copy-store.ts";
+import { attemptsMax, copyRetryMs, idleMsMax, partBytes, searchKeysMax } from "./limits.ts";
 import { findElement, hostInRegion, readBody, rejectFailure, S3Error } from "./s3-response.ts";
 import { encodePath, encodeQuery, type S3Credentials, signedHeaders } from "./s3-signature.ts";
 
@@ -49,6 +49,7 @@ interface S3Response {
 
 export class S3Store implements CopyStore {
   readonly place: string;
+  readonly isSorted = true;
   /** The target is updated when the server reports that the bucket is in another region. */
   #target: S3Target;
   /** How far the server's clock is ahead of the local clock. It is set when a request is rejected for clock skew. */
@@ -72,19 +73,16 @@ export class S3Store implements CopyStore {
     this.place = target.url.href;
   }
 
-  list(): Promise<Copy[]> {
-    return this.#list(this.#prefix);
-  }
-
-  async #list(prefix: string): Promise<Copy[]> {
-    const copies: Copy[] = [];
-    let bytes = 0;
+  async scan(range: NameRange, visit: (copy: Copy) => boolean): Promise<void> {
+    const { after = "" } = range;
+    const prefix = this.#prefix + (range.prefix ?? "");
+    const start = after === "" ? {} : { "start-after": this.#prefix + after, "max-keys": String(searchKeysMax) };
     for (let token: string | undefined; ; ) {
       const query = {
         "list-type": "2",
         prefix,
         delimiter: "/",
-        ...(token === undefined ? {} : { "continuation-token": token }),
+        ...(token === undefined ? start : { "continuation-token": token }),
       };
       const { text } = await this.#request({ method: "GET", query });
       if (!/<ListBucketResult[\s>].*<\/ListBucketResult>/s.test(text)) {
@@ -92,16 +90,13 @@ export class S3Store implements CopyStore {
           `${this.place}: the response is not the listing of a bucket; expected a URL of the form https://HOST/BUCKET/PREFIX, without the bucket in HOST`,
         );
       }
-      bytes += text.length;
-      if (bytes > listingBytesMax)
-        throw new Error(`${this.place}: the listing exceeds ${listingBytesMax} bytes; remove old copies`);
       for (const [, content = ""] of text.matchAll(/<Contents>(.*?)<\/Contents>/gs)) {
         const key = findElement(content, "Key");
         const name = key.slice(this.#prefix.length);
-        if (key.startsWith(prefix) && !name.includes("/"))
-          copies.push({ name, sizeBytes: Number(findElement(content, "Size")) });
+        if (!key.startsWith(prefix) || name.includes("/") || name <= after) continue;
+        if (!visit({ name, sizeBytes: Number(findElement(content, "Size")) })) return;
       }
-      if (findElement(text, "IsTruncated") !== "true") return copies;
+      if (findElement(text, "IsTruncated") !== "true") return;
       const next = findElement(text, "NextContinuationToken");
       if (next === "" || next === token) {
         throw new Error(
@@ -133,8 +128,13 @@ export class S3Store implements CopyStore {
       // A write-once bucket rejects the upload if an earlier attempt or another process has already stored the object.
       // That counts as success if the stored object has the right size.
       const { cause } = error as Error;
-      const stored = cause instanceof S3Error && !cause.isTransient ? await this.#list(key).catch(() => []) : [];
-      if (!stored.some((copy) => copy.name === name && copy.sizeBytes === size)) throw error;
+      let isStored = false;
+      const check = (copy: Copy): boolean => {
+        isStored = copy.name === name && copy.sizeBytes === size;
+        return !isStored;
+      };
+      if (cause instanceof S3Error && !cause.isTransient) await this.scan({ prefix: name }, check).catch(() => {});
+      if (!isStored) throw error;
     } finally {
       await file.close();
     }

@@ -11,7 +11,7 @@ import {
 import { describeBackup, isVerified, prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type CopySettings, openCopyStore } from "../backup/copies.ts";
 import { openDecryption } from "../backup/encryption.ts";
-import { fetchForRestore } from "../backup/fetch-copies.ts";
+import { fetchForRestore, listForRestore } from "../backup/fetch-copies.ts";
 import { type ChosenPoint, choosePoint, type RestoreTarget } from "../backup/recorded.ts";
 import {
   backupDirectoryDefault,
@@ -102,7 +102,7 @@ async function fetchCopies(
   const decryption = lookup.identityFile === undefined ? undefined : await openDecryption(lookup.identityFile);
   const owner = await prepareBackupDirectory(directory);
   const listed = await openCopyStore(settings, owner)
-    .then(async (store) => ({ store, copies: await store.list() }))
+    .then(async (store) => ({ store, copies: await listForRestore(target, { store, directory }) }))
     .catch((error: Error) => `the copies cannot be listed: ${error.message}`);
   if (typeof listed === "string") return listed;
   const { names, skipped, disconnected, chosen } = await fetchForRestore(target, {

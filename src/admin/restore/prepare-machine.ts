@@ -7,6 +7,7 @@ import { prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type ClusterFile, parseClusterFile, selectClusterFiles } from "../backup/cluster-file.ts";
 import { openCopyStore } from "../backup/copies.ts";
 import { openDecryption } from "../backup/encryption.ts";
+import { listCopies } from "../backup/list-copies.ts";
 import { type CaPlace, caFileName } from "../certs/ca-file.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
@@ -30,7 +31,8 @@ async function fetchNewest(lookup: BackupLookup): Promise<FoundCluster> {
   const decryption = await openDecryption(lookup.identityFile);
   const owner = await prepareBackupDirectory(directory);
   const store = await openCopyStore(copies, owner);
-  const name = selectClusterFiles((await store.list()).map((copy) => copy.name)).at(-1);
+  const listed = await listCopies(store, { isEnough: (names) => selectClusterFiles(names).length > 0 });
+  const name = selectClusterFiles(listed.map((copy) => copy.name)).at(-1);
   if (name === undefined) {
     throw new AdminError(`${store.place} has no encrypted backup; only those contain the CA and the member list`);
   }

@@ -1,4 +1,5 @@
 // A backup directory with made-up content, and a place for its copies. No server is needed.
+
 import assert from "node:assert/strict";
 import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,6 +8,7 @@ import { generateIdentity, identityToRecipient } from "age-encryption";
 import { type ChangeFrame, ChangeWriter } from "../../../src/admin/backup/change-file.ts";
 import { Copier } from "../../../src/admin/backup/copier.ts";
 import { openCopyStore } from "../../../src/admin/backup/copies.ts";
+import type { Copy, CopyStore } from "../../../src/admin/backup/copy-store.ts";
 import type { RestoreTarget } from "../../../src/admin/backup/recorded.ts";
 import { findPoint } from "../../../src/admin/restore/find-point.ts";
 import { mvccpb } from "../../../src/wire/protobuf/index.ts";
@@ -105,11 +107,17 @@ export async function checkIncrementalCopies(site: Awaited<ReturnType<typeof cre
     assert.deepEqual(await copy(), []);
     times[revision] = await site.record(revision);
     const copied = await copy();
-    const { sizeBytes = 0 } = (await store.list()).find(({ name }) => name === copied.join())!;
+    const { sizeBytes = 0 } = (await listAll(store)).find(({ name }) => name === copied.join())!;
     assert.ok(sizeBytes > valueBytes && sizeBytes < valueBytes + 500, `${sizeBytes}`);
   }
   assert.ok((await (await site.fetch()).readChanges()).equals(await readFile(site.path)));
   assert.equal((await site.fetch({ kind: "time", atMs: times[5]! })).revision, 5);
   assert.equal((await site.fetch({ kind: "revision", revision: 3 })).revision, 3);
   assert.deepEqual(site.warnings, []);
+}
+
+export async function listAll(store: CopyStore): Promise<Copy[]> {
+  const copies: Copy[] = [];
+  await store.scan({}, (copy) => copies.push(copy) > 0);
+  return copies;
 }

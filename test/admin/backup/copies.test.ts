@@ -1,11 +1,12 @@
 // Copies of backups in a bucket or by a command, and restores from them.
+
 import assert from "node:assert/strict";
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Copier } from "../../../src/admin/backup/copier.ts";
 import { type CopySettings, openCopyStore } from "../../../src/admin/backup/copies.ts";
-import { fetchForRestore } from "../../../src/admin/backup/fetch-copies.ts";
+import { fetchForRestore, listForRestore } from "../../../src/admin/backup/fetch-copies.ts";
 import { partBytes } from "../../../src/admin/backup/limits.ts";
 import { S3Store } from "../../../src/admin/backup/s3.ts";
 import { signedHeaders } from "../../../src/admin/backup/s3-signature.ts";
@@ -17,6 +18,7 @@ import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { startHttpProxy } from "../../support/http-proxy.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { listAll } from "./bucket-site.ts";
 import { createCopyCommand } from "./copy-command.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { accessKey, S3Server, secretKey } from "./s3-server.ts";
@@ -30,7 +32,12 @@ async function credentialsFile(t: TestContext): Promise<string> {
 
 async function fetchLatest(directory: string, settings: CopySettings): Promise<readonly string[]> {
   const store = await openCopyStore(settings);
-  return (await fetchForRestore({ kind: "latest" }, { directory, store, copies: await store.list() })).names;
+  return (
+    await fetchForRestore(
+      { kind: "latest" },
+      { directory, store, copies: await listForRestore({ kind: "latest" }, { directory, store }) },
+    )
+  ).names;
 }
 
 test("a restore uses the local backups if the copies cannot be listed", async (t) => {
@@ -111,7 +118,7 @@ test("a backup is copied to a bucket, and fetched on a machine without backups",
   assert.deepEqual(await readdir(place.path), [name]);
   assert.deepEqual(await readFile(join(place.path, name)), bytes);
   const wrong = await openCopyStore({ ...settings, region: "eu-1" });
-  await assert.rejects(wrong.list(), /SignatureDoesNotMatch: for a test/);
+  await assert.rejects(listAll(wrong), /SignatureDoesNotMatch: for a test/);
 });
 
 test("a large file is uploaded in parts, over TLS", async (t) => {
@@ -137,7 +144,7 @@ test("a large file is uploaded in parts, over TLS", async (t) => {
   await store.get("large (1)", join(directory, "again"));
   assert.deepEqual(await readFile(join(directory, "again")), bytes);
   const stranger = await openCopyStore({ ...settings, caFile: "" });
-  await assert.rejects(stranger.list(), /certificate/);
+  await assert.rejects(listAll(stranger), /certificate/);
 });
 
 test("the bucket may be part of the host name", async (t) => {
@@ -158,7 +165,7 @@ test("the bucket may be part of the host name", async (t) => {
     },
   });
   await store.put(await credentialsFile(t), "name");
-  assert.deepEqual(await store.list(), [{ name: "name", sizeBytes: 105 }]);
+  assert.deepEqual(await listAll(store), [{ name: "name", sizeBytes: 105 }]);
   assert.deepEqual([...s3.objects.keys()], ["etcd/name"]);
   assert.deepEqual(new Set(hosts), new Set(["bucket.s3.test"]));
 });

@@ -1,8 +1,10 @@
 // Copies in a bucket that stores each name once.
+
 import assert from "node:assert/strict";
 import { appendFile, copyFile, readFile, stat, truncate, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { createBackupEntry } from "../../../src/admin/backup/backup-directory.ts";
 import { writeClusterState } from "../../../src/admin/backup/state-files.ts";
 import { fetchClusterFile } from "../../../src/admin/restore/prepare-machine.ts";
 import { checkIncrementalCopies, createBucketSite, stem } from "./bucket-site.ts";
@@ -105,4 +107,11 @@ test("a whole change file, as release 1.0 copied it, is read and continued", asy
   assert.deepEqual([(await site.fetch()).revision, await site.copy()], [2, []]);
   await site.record(3).then(site.copy);
   assert.equal((await site.fetch()).revision, 3);
+});
+
+test("copies and restores work in a bucket that is too large to list as a whole", async (t) => {
+  const { s3, site } = await start(t, true);
+  for (let day = 0; day < 1_100; day++)
+    s3.objects.set(`${createBackupEntry(new Date(day * 86_400_000), 1).name}.age`, Buffer.of());
+  await checkIncrementalCopies(site);
 });

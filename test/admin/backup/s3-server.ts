@@ -109,9 +109,10 @@ export class S3Server {
   }
 
   #list(query: URLSearchParams, response: ServerResponse): void {
-    const { pageSize = 1_000 } = this.#options;
-    const from = Number(query.get("continuation-token") ?? 0);
+    const pageSize = Math.min(this.#options.pageSize ?? 1_000, Number(query.get("max-keys") ?? 1_000));
     const keys = [...this.objects.keys()].filter((key) => key.startsWith(query.get("prefix")!)).sort();
+    const skipped = keys.findLastIndex((key) => key <= (query.get("start-after") ?? "")) + 1;
+    const from = Number(query.get("continuation-token") ?? skipped);
     const page = keys.slice(from, from + pageSize).map((key) => {
       return `<Contents><Key>${key}</Key><Size>${this.objects.get(key)!.length}</Size></Contents>`;
     });

@@ -39,7 +39,7 @@ async function storeWith(t: TestContext, ...replies: Reply[]) {
 test("uploads have a checksum, and no request signs its length", async (t) => {
   const { store, seen, path } = await storeWith(t);
   await store.put(path, "name");
-  await store.list();
+  await store.scan({}, () => true);
   assert.equal(seen[0]!["content-md5"], createHash("md5").update("data").digest("base64"));
   assert.equal(seen[0]!["content-length"], "4");
   for (const { authorization } of seen) assert.doesNotMatch(authorization!, /content-length/);
@@ -52,8 +52,8 @@ test("requests follow the bucket to its region, and the server's clock", async (
     failure(400, "AuthorizationHeaderMalformed", { xml: "<Region>eu-west-2</Region>" }),
     failure(403, "RequestTimeTooSkewed", { headers: { date: "Wed, 15 Jun 2005 12:00:00 GMT" } }),
   );
-  await store.list();
-  await store.list();
+  await store.scan({}, () => true);
+  await store.scan({}, () => true);
   const scopes = seen.map(({ authorization }) => authorization!.split("/").slice(1, 3));
   assert.equal(scopes[1]![1], "eu-west-1");
   assert.deepEqual(scopes.slice(3), Array(2).fill(["20050615", "eu-west-2"]));
@@ -85,12 +85,18 @@ test("a truncated list that cannot be continued is an error", async (t) => {
   const { store } = await storeWith(t, (response) =>
     response.end("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"),
   );
-  await assert.rejects(store.list(), /truncated without a new continuation token/);
+  await assert.rejects(
+    store.scan({}, () => true),
+    /truncated without a new continuation token/,
+  );
 });
 
 test("a response that is not a whole listing is not taken for an empty bucket", async (t) => {
   for (const body of ["", "<html></html>", "<ListAllMyBucketsResult/>", "<ListBucketResult><Contents>"]) {
     const { store } = await storeWith(t, (response) => response.end(body));
-    await assert.rejects(store.list(), /not the listing of a bucket/);
+    await assert.rejects(
+      store.scan({}, () => true),
+      /not the listing of a bucket/,
+    );
   }
 });
