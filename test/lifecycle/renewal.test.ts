@@ -85,6 +85,22 @@ test("a cluster with a proxy lives through five years without a command, and out
   });
 });
 
+test("everything works again after all clocks were wrong, and doctor announces the end of the CA", async (t) => {
+  const site = await Site.create(t, { size: 1 });
+  const [[m1], { proxy }] = [site.members as [Host], site];
+  const readStartMs = () => proxy.certificate("p1-proxy.pem")!.validFromDate.getTime();
+  for (let jump = 0; jump < 2; jump++) {
+    site.advanceClock(260);
+    await eventually("the proxy has renewed", async () => readStartMs() > site.nowMs - dayMs, hangTimeout);
+  }
+  site.advanceClock(-520);
+  await eventually("the proxy has a valid certificate", async () => readStartMs() < site.nowMs, hangTimeout);
+  await restartAndWrite(site, "app/corrected");
+  site.advanceClock(3_500);
+  const warning = /m1.*-ca-file expires in 1[45]\d days.*\n.*etcdctl certs rotate-ca/;
+  await eventually("doctor warns", async () => warning.test((await m1.tryCtl(["doctor"])).stdout), hangTimeout);
+});
+
 test("a proxy whose clock is ahead renews once, and is revoked by a CA that does not know that certificate", async (t) => {
   const site = await Site.create(t, { size: 1 });
   const [[m1], { proxy }] = [site.members as [Host], site];

@@ -26,7 +26,7 @@ export const certificateMeanings = {
 } as const satisfies Record<CertificateCode, string>;
 
 export const certificateParams: TextWith<keyof Parameters<(typeof certificateExpiryCatalog)[CertificateCode]>[0]> =
-  "The parameters are the `date` of expiry and `daysLeft`, and may include the `file`, its `setting` and its `holder`.";
+  "The parameters are the `date` of expiry and `daysLeft`, and may include the `file`, its `setting`, its `holder` and `isCa`.";
 
 export const doctorMeanings = {
   "alarm-corrupt": "CORRUPT is raised for `member` (`memberId`); the members in `unchecked` were not compared",

@@ -46,6 +46,8 @@ export interface CaState {
   readonly step?: number;
   /** The issued certificates, newest first. */
   readonly issued: readonly Issued[];
+  /** Records that have left `issued`: see `sortByExpiry`. Releases up to 1.2 ignore them. */
+  readonly expired?: readonly Issued[];
   /** The time of revocation by machine ID. It also applies to certificates that become known later. */
   readonly revokedMachines?: Readonly<Record<string, string>>;
   /** The CRL. It is not merged: each copy of the state generates its own. */
@@ -79,18 +81,48 @@ export function formatTrusted({ signing, next, former = "" }: CaState): string {
   return signing.certificate + (next?.certificate ?? "") + former;
 }
 
-/** The result has the CRL of `own`, which may be outdated. */
+/** All records, whether or not they have expired. */
+export function listRecords({ issued, expired = [] }: CaState): Issued[] {
+  return [...issued, ...expired];
+}
+
+function newestFirst(a: Issued, b: Issued): number {
+  return (b.sequence ?? 0) - (a.sequence ?? 0);
+}
+
+/**
+ * Moves each record to `issued` or `expired`. The clock may be ahead, so an expired record can return, and it is
+ * dropped only once its CA is retired or `pastMs` is beyond its end. A record that is the only evidence of a revocation
+ * stays as long as its CA is trusted.
+ */
+export function sortByExpiry(
+  state: CaState,
+  { nowMs, pastMs }: { readonly nowMs: number; readonly pastMs: number },
+): CaState {
+  const { expired: _, ...rest } = state;
+  const all = listRecords(state).sort(newestFirst);
+  const { issued = [], ended = [] } = Object.groupBy(all, ({ to }) => (Date.parse(to) > nowMs ? "issued" : "ended"));
+  const retired = new Set(ended.length === 0 ? [] : state.past.map((pem) => new X509Certificate(pem).serialNumber));
+  const expired = ended.filter(
+    ({ issuer, to, revokedAt, machineId }) =>
+      !retired.has(issuer) && (Date.parse(to) > pastMs || (revokedAt !== undefined && machineId === undefined)),
+  );
+  return applyRevocations({ ...rest, issued, ...(expired.length > 0 && { expired }) });
+}
+
+/** The result has all records in `issued`, and the CRL of `own`, which may be outdated. */
 export function mergeCaStates(own: CaState, other: CaState): CaState {
-  const records = new Map(own.issued.map((one) => [one.serialNumber, one]));
-  for (const one of other.issued) {
+  const records = new Map<string, Issued>();
+  for (const one of [...listRecords(own), ...listRecords(other)]) {
     const known = records.get(one.serialNumber);
     records.set(one.serialNumber, known === undefined ? one : mergeRecords(known, one));
   }
   const revokedMachines = { ...own.revokedMachines };
   for (const [id, at] of Object.entries(other.revokedMachines ?? {}))
     revokedMachines[id] = earlier(revokedMachines[id], at)!;
-  const issued = [...records.values()].sort((a, b) => (b.sequence ?? 0) - (a.sequence ?? 0));
-  return applyRevocations({ ...mergeRotations(own, other), issued, revokedMachines, list: own.list });
+  const issued = [...records.values()].sort(newestFirst);
+  const { expired: _, ...rotation } = mergeRotations(own, other);
+  return applyRevocations({ ...rotation, issued, revokedMachines, list: own.list });
 }
 
 /**
@@ -125,7 +157,7 @@ function earlier(a: string | undefined, b: string | undefined): string | undefin
 }
 
 /** Marks all certificates of revoked machines as revoked. */
-export function applyRevocations(state: CaState): CaState {
+function applyRevocations(state: CaState): CaState {
   const issued = state.issued.map((one) => {
     const revokedAt = earlier(one.revokedAt, state.revokedMachines?.[one.machineId ?? ""]);
     return revokedAt === undefined ? one : { ...one, revokedAt };

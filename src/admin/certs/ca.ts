@@ -6,14 +6,15 @@ import { isMachineId } from "../../platform/tls/index.ts";
 import { AdminError } from "../error.ts";
 import { CaFile, type CaPlace } from "./ca-file.ts";
 import {
-  applyRevocations,
   type CaState,
   findOwnerId,
   formatTrusted,
   type HolderKind,
   type Issued,
   type KeyPair,
+  listRecords,
   mergeCaStates,
+  sortByExpiry,
 } from "./ca-state.ts";
 import { backdatedMs, createSigner, dayMs, generateKey, type Holder, sign, withNewList } from "./signing.ts";
 
@@ -25,6 +26,8 @@ export type HolderRecord = Issued & { readonly kind: HolderKind };
 
 interface OpenOptions {
   readonly now: Date;
+  /** A time that has passed even if `now` is wrong. Records that ended before it are dropped. @default 0 */
+  readonly pastMs?: number;
   /** What to do if there is no CA yet: create one, or start from a copy. @default fail */
   readonly ifMissing?: "create" | CaState | undefined;
 }
@@ -47,13 +50,14 @@ export class Ca {
   /** Whether the CA's file was created when this object was opened. */
   readonly isNew: boolean;
   readonly #now: Date;
+  readonly #pastMs: number;
   readonly #file: CaFile;
   #state: CaState;
   /** The state in the file, while a batch runs. */
   #written: CaState | undefined;
 
   /** Locks the CA until `close`. @throws {AdminError} */
-  static async open(place: CaPlace, { now, ifMissing }: OpenOptions): Promise<Ca> {
+  static async open(place: CaPlace, { now, pastMs = 0, ifMissing }: OpenOptions): Promise<Ca> {
     const file = new CaFile(place);
     if (ifMissing === undefined && !(await file.exists())) {
       const advice = "create one with etcdctl certs init, or use --ca-dir";
@@ -65,17 +69,25 @@ export class Ca {
       let state = found ?? (typeof ifMissing === "object" ? ifMissing : await createState(now));
       if (lacksMachines(state)) state = withNewList(state, now);
       if (state !== found) await file.write(state);
-      return new Ca(file, state, { isNew: found === undefined, now });
+      const ca = new Ca(file, state, { isNew: found === undefined, now, pastMs });
+      // The clock was ahead when these records were moved.
+      if (state.expired?.some(({ to }) => new Date(to) > now)) await ca.merge(state);
+      return ca;
     } catch (error) {
       file.unlock();
       throw error;
     }
   }
 
-  private constructor(file: CaFile, state: CaState, { isNew, now }: { readonly isNew: boolean; readonly now: Date }) {
+  private constructor(
+    file: CaFile,
+    state: CaState,
+    { isNew, now, pastMs }: { readonly isNew: boolean; readonly now: Date; readonly pastMs: number },
+  ) {
     this.place = file.place;
     this.isNew = isNew;
     this.#now = now;
+    this.#pastMs = pastMs;
     this.#file = file;
     this.#state = state;
   }
@@ -182,8 +194,8 @@ export class Ca {
   }
 
   isRevoked({ serialNumber }: X509Certificate, machineId: string | undefined): boolean {
-    const { issued, revokedMachines = {} } = this.#state;
-    const record = issued.find((one) => one.serialNumber === serialNumber);
+    const { revokedMachines = {} } = this.#state;
+    const record = listRecords(this.#state).find((one) => one.serialNumber === serialNumber);
     return record?.revokedAt !== undefined || revokedMachines[machineId ?? ""] !== undefined;
   }
 
@@ -193,7 +205,10 @@ export class Ca {
    */
   isRenewalLimited({ machineId, kind }: Holder, nowMs: number): boolean {
     const recent = this.#state.issued.filter(
-      (one) => one.machineId === machineId && one.kind === kind && Date.parse(one.from) + backdatedMs > nowMs - dayMs,
+      (one) =>
+        one.machineId === machineId &&
+        one.kind === kind &&
+        Math.abs(nowMs - Date.parse(one.from) - backdatedMs) < dayMs,
     );
     if (recent.length < renewalsPerDayMax) return false;
     const { serialNumber } = this.certificate;
@@ -247,10 +262,11 @@ export class Ca {
    */
   async revoke(id: string): Promise<void> {
     const revokedAt = this.#now.toISOString();
-    const { issued, revokedMachines } = this.#state;
+    const { revokedMachines } = this.#state;
     await this.#save({
       ...this.#state,
-      issued: issued.map((one) => (findOwnerId(one) === id ? { revokedAt, ...one } : one)),
+      expired: [],
+      issued: listRecords(this.#state).map((one) => (findOwnerId(one) === id ? { revokedAt, ...one } : one)),
       ...(isMachineId(id) && { revokedMachines: { [id]: revokedAt, ...revokedMachines } }),
     });
   }
@@ -286,7 +302,7 @@ export class Ca {
       issuer: this.certificate.serialNumber,
       from: certificate.validFromDate.toISOString(),
       to: certificate.validToDate.toISOString(),
-      sequence: (this.#state.issued[0]?.sequence ?? 0) + 1,
+      sequence: Math.max(this.#state.issued[0]?.sequence ?? 0, this.#state.expired?.[0]?.sequence ?? 0) + 1,
       ...(machineId !== undefined && { machineId }),
     };
   }
@@ -300,10 +316,9 @@ export class Ca {
     else this.#state = { ...this.#state, issued };
   }
 
-  /** Drops expired certificates, and keeps the CRL current. */
+  /** Sets expired certificates aside, and keeps the CRL current. */
   async #save(changed: CaState): Promise<void> {
-    const issued = changed.issued.filter(({ to }) => new Date(to) > this.#now);
-    let state = applyRevocations({ ...changed, issued });
+    let state = sortByExpiry(changed, { nowMs: this.#now.getTime(), pastMs: this.#pastMs });
     if (lacksMachines(state) || describeList(state) !== describeList(this.#state))
       state = withNewList(state, this.#now);
     if (JSON.stringify(state) === JSON.stringify(this.#state)) return;
@@ -319,9 +334,11 @@ function lacksMachines({ revokedMachines = {}, list }: CaState): boolean {
 }
 
 /** Returns a string that changes whenever the signing CA or the set of revoked serial numbers changes. */
-function describeList({ signing, issued }: CaState): string {
-  const revoked = issued.flatMap(({ serialNumber, revokedAt }) => (revokedAt === undefined ? [] : [serialNumber]));
-  return signing.certificate + revoked.sort().join();
+function describeList(state: CaState): string {
+  const revoked = listRecords(state).flatMap(({ serialNumber, revokedAt }) =>
+    revokedAt === undefined ? [] : [serialNumber],
+  );
+  return state.signing.certificate + revoked.sort().join();
 }
 
 async function createState(now: Date): Promise<CaState> {

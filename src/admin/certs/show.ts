@@ -108,7 +108,7 @@ async function readLocalCertificate(settingsFile: string): Promise<CertificateIn
 
 function examine({ name, kind, end, isRevoked, renewsItself }: CertificateInfo, now: Date): Finding[] {
   if (isRevoked) return [];
-  const finding = examineCertificateExpiry(name, { end, now });
+  const finding = examineCertificateExpiry(name, { end, now, isCa: kind === "authority" });
   if (finding.severity === "fine") return [];
   const failed = `it should have renewed itself: see its log or, if it is gone, run etcdctl certs revoke ${name}`;
   if (renewsItself) return [{ ...finding, remedy: failed }];

@@ -8,7 +8,7 @@ import {
   issueRevocationList,
   type SubjectParts,
 } from "../../platform/tls/index.ts";
-import type { CaState, Issued, KeyPair } from "./ca-state.ts";
+import { type CaState, type Issued, type KeyPair, listRecords } from "./ca-state.ts";
 
 /**
  * A SAN in all member certificates and in no other certificate. The peer port accepts only certificates that have it.
@@ -89,9 +89,9 @@ export function isProxyCertificate({ subject }: X509Certificate): boolean {
  * that check only serial numbers. A CRL has to stay valid until it is replaced, so it expires with the CA.
  */
 export function withNewList(state: CaState, now: Date): CaState {
-  const { signing, issued, revokedMachines = {}, list } = state;
+  const { signing, revokedMachines = {}, list } = state;
   const certificate = new X509Certificate(signing.certificate);
-  const revoked = issued.flatMap(({ serialNumber, revokedAt }) =>
+  const revoked = listRecords(state).flatMap(({ serialNumber, revokedAt }) =>
     revokedAt === undefined ? [] : [{ serialNumber, at: new Date(revokedAt) }],
   );
   const machines = Object.entries(revokedMachines).map(([id, at]) => ({

@@ -163,8 +163,8 @@ export async function examineSettings(
   const about = "etcdctl";
   const findings = skipsVerification ? [finding("tls-verification-disabled", about)] : [];
   for (const file of certificateFiles) {
-    const { validTo } = readCertificates({ path: file, setting: about }, await readFile(file))[0]!;
-    findings.push(examineCertificateExpiry(about, { file, end: new Date(validTo), now }));
+    const { validTo, ca: isCa } = readCertificates({ path: file, setting: about }, await readFile(file))[0]!;
+    findings.push(examineCertificateExpiry(about, { file, end: new Date(validTo), now, isCa }));
   }
   return findings;
 }

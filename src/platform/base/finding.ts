@@ -70,6 +70,8 @@ export function formatFinding({ severity, about, member, text, remedy }: Finding
 
 const dayMs = 24 * 3_600 * 1_000;
 const daysLeftMin = 30;
+/** A new CA has to reach every client, and a proxy that is down may miss it for months. */
+const caDaysLeftMin = 180;
 
 type Expiry = {
   /** The day of expiry, as YYYY-MM-DD. */
@@ -81,6 +83,7 @@ type Expiry = {
   /** If a member reports the certificate, `setting` is the flag that names its file, and `holder` is that member. */
   readonly setting?: string;
   readonly holder?: string;
+  readonly isCa?: true;
 };
 
 function subject({ file, setting = "--cert-file" }: Expiry): string {
@@ -88,7 +91,9 @@ function subject({ file, setting = "--cert-file" }: Expiry): string {
   return setting === "--cert-file" ? "the certificate" : `the certificate in ${setting}`;
 }
 
-function adviseRenewal({ setting, holder }: Expiry): string {
+function adviseRenewal({ setting, holder, isCa }: Expiry): string {
+  if (holder === undefined && isCa)
+    return "replace the CA: run etcdctl certs rotate-ca on a member, unless the CA is elsewhere";
   if (holder === undefined) return "renew it";
   const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${shellQuote(holder)}`;
   return `renew it: run etcdctl certs ${command} on its machine, or replace the file if the CA is elsewhere`;
@@ -115,11 +120,17 @@ export const certificateExpiryCatalog = {
 /** Reports how long a certificate remains valid. */
 export function examineCertificateExpiry(
   about: string,
-  { end, now, ...names }: { readonly end: Date; readonly now: Date } & Pick<Expiry, "file" | "setting" | "holder">,
+  {
+    end,
+    now,
+    isCa = false,
+    ...names
+  }: { readonly end: Date; readonly now: Date; readonly isCa?: boolean } & Pick<Expiry, "file" | "setting" | "holder">,
 ): Finding {
   const daysLeft = Math.floor((end.getTime() - now.getTime()) / dayMs);
+  const warningDays = isCa ? caDaysLeftMin : daysLeftMin;
   const code =
-    daysLeft < 0 ? "certificate-expired" : daysLeft < daysLeftMin ? "certificate-expiring" : "certificate-valid";
-  const params = { date: end.toISOString().slice(0, 10), daysLeft, ...names };
+    daysLeft < 0 ? "certificate-expired" : daysLeft < warningDays ? "certificate-expiring" : "certificate-valid";
+  const params = { date: end.toISOString().slice(0, 10), daysLeft, ...names, ...(isCa && { isCa }) };
   return findingFactory(certificateExpiryCatalog)(code, about, params);
 }

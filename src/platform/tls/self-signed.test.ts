@@ -35,6 +35,7 @@ test("a member keeps its self-signed certificate and renews it after two thirds 
   while (logger.lines.length < 2) await clock.yield();
   const second = await readFile(cert);
   assert.notDeepEqual(second, first);
+  assert.equal(new X509Certificate(second).validFrom, certificate.validFrom, "in case the clock is ahead");
 
   // As after a crash between writing the two files.
   await writeFile(key, "");

@@ -32,7 +32,7 @@ interface SelfSignedFiles {
 export async function provideSelfSigned(options: SelfSignedOptions): Promise<SelfSignedFiles> {
   const files = filesIn(options.directory);
   const left = await certificateIn(files);
-  if (left === undefined || isDue(left, options.clock.wallMs())) await makeSelfSigned(options);
+  if (left === undefined || isDue(left, options)) await makeSelfSigned(options, left);
   return files;
 }
 
@@ -70,12 +70,13 @@ async function certificateIn({ cert, key }: SelfSignedFiles): Promise<X509Certif
 }
 
 /** A certificate is due for renewal after two thirds of its lifetime. */
-function isDue({ validFromDate, validToDate }: X509Certificate, nowMs: number): boolean {
-  const fromMs = validFromDate.getTime();
-  return nowMs - fromMs > ((validToDate.getTime() - fromMs) * 2) / 3;
+function isDue({ validFromDate, validToDate }: X509Certificate, { clock, validityYears }: SelfSignedOptions): boolean {
+  const lifetimeMs = Math.min(validToDate.getTime() - validFromDate.getTime(), validityYears * 365 * dayMs);
+  return validToDate.getTime() - clock.wallMs() < lifetimeMs / 3;
 }
 
-async function makeSelfSigned(options: SelfSignedOptions): Promise<void> {
+/** The start never moves forward, so a certificate that is made while the clock is ahead is valid afterwards too. */
+async function makeSelfSigned(options: SelfSignedOptions, old: X509Certificate | undefined): Promise<void> {
   const { directory, hosts, validityYears, clock, logger } = options;
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const nowMs = clock.wallMs();
@@ -84,7 +85,7 @@ async function makeSelfSigned(options: SelfSignedOptions): Promise<void> {
     {
       subject,
       hosts: [...new Set(hosts)],
-      from: new Date(nowMs - backdatedMs),
+      from: new Date(Math.min(nowMs - backdatedMs, old?.validFromDate.getTime() ?? nowMs)),
       to,
       usages: ["serverAuth", "clientAuth"],
       publicKey,

@@ -13,6 +13,11 @@ export const resendMs = 1_000;
 /** The lifetime of a provisional certificate. A member issues one if its own is unusable and it has no leader. */
 export const provisionalLifetimeMs = 3_600_000;
 
+/** A clock that is wrong for a shorter time makes the CA drop no record. */
+export const wrongClockMsMax: number = 7 * 24 * 3_600_000;
+/** The number of earlier certificates that a proxy keeps. */
+export const spareCertificatesMax = 8;
+
 /** The maximum sizes of a proxy's request and of the member's response, which includes the CRL. */
 export const proxyRequestBytesMax = 64 * 1024;
 export const proxyResponseBytesMax = 16 * 1024 * 1024;

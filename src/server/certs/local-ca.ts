@@ -8,7 +8,7 @@ import type { FileWriter } from "../../admin/certs/file-writer.ts";
 import { areAmong, loadCertificates, parseCertificates } from "../../admin/certs/holder-files.ts";
 import { hasCaIn } from "../../admin/certs/paths.ts";
 import { type Clock, Slicer, sleep } from "../../platform/base/index.ts";
-import { batchPause, batchSizeMax } from "./limits.ts";
+import { batchPause, batchSizeMax, wrongClockMsMax } from "./limits.ts";
 
 interface Batch {
   readonly works: ((ca: Ca) => Promise<unknown>)[];
@@ -20,6 +20,8 @@ export class LocalCa {
   readonly path: string;
   readonly #trustedCaFile: string;
   readonly #clock: Clock;
+  /** The last reading of the clocks by `#findPastMs`, and its result. */
+  #reading: { readonly wallMs: number; readonly monotonicMs: number; readonly pastMs: number } | undefined;
   #last: Ca | undefined;
   #digest = "";
   #trustDigest: string | undefined;
@@ -94,13 +96,25 @@ export class LocalCa {
       [this.#last, this.#digest, this.#trustDigest] = [undefined, "", undefined];
       return undefined;
     }
-    const ca = await Ca.open(this.place, { now: new Date(this.#clock.wallMs()), ifMissing });
+    const ca = await Ca.open(this.place, {
+      now: new Date(this.#clock.wallMs()),
+      pastMs: this.#findPastMs(),
+      ifMissing,
+    });
     try {
       return await work(ca);
     } finally {
       ca.close();
       [this.#last, this.#digest, this.#trustDigest] = [ca, digestCaState(ca.state), ca.digestTrust()];
     }
+  }
+
+  /** Returns the lower of two readings of the wall clock that are too far apart for both to be wrong, or else 0. */
+  #findPastMs(): number {
+    const [wallMs, monotonicMs, last] = [this.#clock.wallMs(), this.#clock.monotonicMs(), this.#reading];
+    if (last !== undefined && monotonicMs - last.monotonicMs < wrongClockMsMax) return last.pastMs;
+    this.#reading = { wallMs, monotonicMs, pastMs: Math.min(wallMs, last?.wallMs ?? 0) };
+    return this.#reading.pastMs;
   }
 
   /**

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { Agent, createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -14,6 +14,7 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { proxyRetryMs, proxyTimeoutMs, quietIntervalsMax } from "./limits.ts";
 import { ProxyRenewer } from "./proxy-renewer.ts";
+import { replacePair } from "./spare-certificates.ts";
 
 const intervalMs = 30_000;
 const members = ["https://m1.test", "https://m2.test", "https://m3.test"];
@@ -68,7 +69,7 @@ async function startRenewer(t: TestContext, name = "p1") {
     return queried.splice(0);
   };
   const countQueries = async () => [...(await poll()), ...(await poll()), ...(await poll())].length;
-  return { clock, files, state, poll, countQueries };
+  return { clock, files, state, poll, countQueries, place: ca.place };
 }
 
 test("a proxy queries only after a change of the digest or its files, after a long time, or to renew", async (t) => {
@@ -108,4 +109,25 @@ test("proxies spread over the members", async (t) => {
     Array.from({ length: 12 }, async (_, at) => (await startRenewer(t, `p${at}`)).poll()),
   );
   assert.equal(new Set(queried.flat()).size, 3);
+});
+
+test("a rejected proxy returns to a certificate that is valid now, and back again if its clock was wrong", async (t) => {
+  const { clock, files, state, poll, place } = await startRenewer(t);
+  const path = files.pairs[0]!.cert;
+  const pairs = [await readFile(path, "utf8")];
+  for (const days of [25, 50]) {
+    const ca = await Ca.open(place, { now: new Date(Date.now() + days * dayMs) });
+    const { certificate, key } = await ca.issue({ name: "p1", kind: "proxy", hosts: [] }, 30 * dayMs);
+    ca.close();
+    pairs.push(certificate + key);
+    await replacePair(path, certificate + key);
+  }
+  const findUsed = async (days: number): Promise<number> => {
+    clock.wallMs = () => Date.now() + days * dayMs;
+    await poll();
+    return pairs.indexOf(await readFile(path, "utf8"));
+  };
+  assert.deepEqual([await findUsed(50), await findUsed(0)], [2, 2], "the members still accept it");
+  state.status = 403;
+  assert.deepEqual([await findUsed(0), await findUsed(-900), await findUsed(900), await findUsed(60)], [0, 0, 0, 2]);
 });

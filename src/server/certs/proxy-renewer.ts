@@ -3,7 +3,7 @@ import { createPrivateKey, hash, type X509Certificate } from "node:crypto";
 import { access, constants, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { FileWriter } from "../../admin/certs/file-writer.ts";
-import { type HolderFiles, parseCertificates, writePairs, writeTrust } from "../../admin/certs/holder-files.ts";
+import { type HolderFiles, parseCertificates, writeTrust } from "../../admin/certs/holder-files.ts";
 import { generateKey } from "../../admin/certs/signing.ts";
 import { type Clock, errorMessage, type Logger, type Timer } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
@@ -13,6 +13,7 @@ import { exchange, type PeerRoutes, peerDialer } from "../peer/index.ts";
 import { findHoldMs, findRenewalMs } from "./lifetime.ts";
 import { pollIntervalMs, proxyResponseBytesMax, proxyRetryMs, proxyTimeoutMs, quietIntervalsMax } from "./limits.ts";
 import { certificatePath, encodeProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
+import { replacePair, restoreValidPair } from "./spare-certificates.ts";
 
 interface RenewerDeps extends Pick<PeerRoutes, "env"> {
   readonly clock: Clock;
@@ -26,7 +27,8 @@ interface RenewerDeps extends Pick<PeerRoutes, "env"> {
 interface Confirmed {
   readonly trustDigest: string | undefined;
   readonly fingerprint: string;
-  /** On the wall clock. */
+  /** These two are on the wall clock. */
+  readonly validFromMs: number;
   readonly renewalMs: number;
   /** On the monotonic clock. */
   readonly untilMs: number;
@@ -81,7 +83,7 @@ export class ProxyRenewer {
   /** @returns the delay until the next call */
   async #poll(): Promise<number> {
     const { logger, proxy } = this.#deps;
-    if (proxy.members.length === 0) return pollIntervalMs;
+    if (proxy.members.length === 0) return this.#fallBack().then(() => pollIntervalMs);
     const { pairs, caBundle, revoked } = this.#files;
     const fingerprint = (await Promise.all([pairs[0]!.cert, ...caBundle, ...revoked].map(readFingerprint))).join();
     if (this.#isCurrent(fingerprint)) return this.#intervalMs;
@@ -92,9 +94,22 @@ export class ProxyRenewer {
       // The next request shows the member that the new files are in use.
       return this.#confirmed === undefined ? pollIntervalMs : this.#intervalMs;
     } catch (error) {
+      await this.#fallBack();
       // A single failure is normal while members restart or elect a leader.
       if (++this.#failures === 2) logger.warn("cannot update the TLS files", { error: errorMessage(error) });
       return Math.min(this.#intervalMs, proxyRetryMs * 2 ** (this.#failures - 1));
+    }
+  }
+
+  /** This waits for a failure, because members may accept a certificate that this machine's clock finds invalid. */
+  async #fallBack(): Promise<void> {
+    const { clock, logger, tls } = this.#deps;
+    try {
+      if (!(await restoreValidPair(this.#files, clock.wallMs()))) return;
+      logger.warn("returned to another certificate, as the last one is not valid at this time; check the clocks");
+      await tls.reload();
+    } catch (error) {
+      logger.warn("cannot update the TLS files", { error: errorMessage(error) });
     }
   }
 
@@ -105,6 +120,7 @@ export class ProxyRenewer {
       confirmed?.trustDigest !== undefined &&
       confirmed.trustDigest === this.#listMembers()[0]?.trustDigest &&
       confirmed.fingerprint === fingerprint &&
+      clock.wallMs() >= confirmed.validFromMs &&
       clock.wallMs() < confirmed.renewalMs &&
       clock.monotonicMs() < confirmed.untilMs
     );
@@ -147,7 +163,8 @@ export class ProxyRenewer {
     const written = await writeTrust(writer, this.#files, { trusted: response.trusted, revocationList });
     if (next !== undefined) {
       const renewed = checkIssued(response, next.pem);
-      written.push(...(await writePairs(writer, pairs, { certificate: renewed.toString(), key: next.pem })));
+      await replacePair(path, renewed.toString() + next.pem);
+      written.push(path);
       logger.info("renewed the certificate", { end: renewed.validToDate.toISOString() });
       const holdMs = findHoldMs(renewed, clock.wallMs());
       this.#heldUntilMs = clock.monotonicMs() + holdMs;
@@ -156,7 +173,7 @@ export class ProxyRenewer {
     if (written.length > 0) return void (await tls.reload());
     const quietUntilMs = clock.monotonicMs() + jitter(quietIntervalsMax * this.#intervalMs);
     const untilMs = isHeld ? Math.min(quietUntilMs, this.#heldUntilMs) : quietUntilMs;
-    return { trustDigest, fingerprint, renewalMs, untilMs };
+    return { trustDigest, fingerprint, validFromMs: certificate.validFromDate.getTime(), renewalMs, untilMs };
   }
 
   /**

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { Ca, renewalsPerDayMax } from "../../admin/certs/ca.ts";
-import type { KeyPair } from "../../admin/certs/ca-state.ts";
+import { type KeyPair, listRecords } from "../../admin/certs/ca-state.ts";
 import { FileWriter } from "../../admin/certs/file-writer.ts";
 import { filesIn, loadCertificates, writePairs, writeTrust } from "../../admin/certs/holder-files.ts";
 import { createMachineId } from "../../admin/certs/machine-id.ts";
@@ -18,7 +18,7 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import type { HttpRequest } from "../../wire/http/index.ts";
 import { serveProxyCertificates } from "./certify-proxy.ts";
-import { findHoldMs, findRenewalMs } from "./lifetime.ts";
+import { findHoldMs, findRenewalMs, isValidAt } from "./lifetime.ts";
 import { LocalCa } from "./local-ca.ts";
 import { encodeProxyRequest, type ProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
 import { renewMember } from "./renew-member.ts";
@@ -202,4 +202,44 @@ test("a proxy holds a new certificate only if it is due at once, and never until
   const short = await local.use((ca) => ca.issue({ name: "p1", kind: "proxy", hosts: [] }, dayMs));
   const holdMs = findHoldMs(new X509Certificate(short!.certificate), time.nowMs + dayMs);
   assert.ok(holdMs > dayMs / 2 && holdMs < (2 * dayMs) / 3);
+});
+
+test("a clock that is wrong for days undoes no revocation, and leaves other clients revocable", async (t) => {
+  for (const errorDays of [0.2, 400, 5_000, -0.2, -5_000]) {
+    const { time, clock, local, renew, own } = await createMember(t);
+    const issue = async (name: string) =>
+      (await local.use((ca) => ca.certify({ name, kind: "client", hosts: [] }, generateKey().publicKey, 30 * dayMs)))!;
+    const [alice, bob] = [await issue("alice"), await issue("bob")];
+    const isListed = ({ serialNumber }: X509Certificate) => local.last!.revocationList.includes(serialNumber, "hex");
+    await local.use((ca) => ca.revoke("alice"));
+    for (const stepDays of [errorDays, 0, 0, -errorDays]) {
+      await clock.advance(3 * dayMs);
+      time.nowMs += stepDays * dayMs;
+      await renew(true);
+      // Release 1.2 has no expired records to send.
+      await local.merge(JSON.stringify({ ...local.last!.state, expired: undefined }));
+      assert.ok(isListed(alice));
+    }
+    assert.ok(isValidAt(await own(), time.nowMs));
+    assert.deepEqual(
+      local.last!.holders.map(({ name }) => name),
+      ["bob", "m1"],
+    );
+    await local.use((ca) => ca.revoke("bob"));
+    assert.ok(isListed(bob));
+  }
+});
+
+test("the CA's records do not grow over its lifetime, and a revocation ends with it", async (t) => {
+  const { time, clock, local, renew } = await createMember(t);
+  await local.use((ca) => ca.issue({ name: "alice", kind: "client", hosts: [] }, dayMs).then(() => ca.revoke("alice")));
+  const listNames = () => listRecords(local.last!.state).map(({ name }) => name);
+  for (let renewal = 0; renewal < 20; renewal++) {
+    time.nowMs += 25 * dayMs;
+    await clock.advance(25 * dayMs);
+    assert.ok((await renew(true)).renewed);
+    assert.ok(listNames().length <= 10 && listNames().includes("alice"), listNames().join());
+  }
+  for (const step of ["introduceNext", "useNext", "dropFormer"] as const) await local.use((ca) => ca[step]());
+  assert.ok(!listNames().includes("alice"));
 });

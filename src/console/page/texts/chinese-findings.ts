@@ -29,7 +29,8 @@ function certificate({ file, setting = "--cert-file" }: DoctorParams["certificat
   return setting === "--cert-file" ? "证书" : `${setting} 中的证书`;
 }
 
-function adviseRenewal({ setting, holder }: DoctorParams["certificate-valid"]): string {
+function adviseRenewal({ setting, holder, isCa }: DoctorParams["certificate-valid"]): string {
+  if (holder === undefined && isCa) return "请更换 CA：在任一成员上运行 etcdctl certs rotate-ca，除非 CA 在别处";
   if (holder === undefined) return "请更新证书";
   const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${holder}`;
   return `请更新证书：在其机器上运行 etcdctl certs ${command}；如果 CA 在别处，请替换该文件`;

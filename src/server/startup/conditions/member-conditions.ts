@@ -151,18 +151,30 @@ export class MemberConditions {
     return peers.length === 0 ? [] : [createCondition("peers-unreachable", name, { peers: peers.sort() })];
   }
 
-  /** A certificate that several settings name is reported once. */
+  /** A certificate that several settings name is reported once. One that ends with its CA is reported as the CA. */
   #examineCertificates(): Finding[] {
     const { name, clock, metrics } = this.#sources;
     const settings = new Map<number, string>();
     for (const { values, child } of metrics.etcd_server_certificate_expiry_timestamp_seconds.series()) {
-      if (!values[0]!.includes("-crl-") && !settings.has(child.value)) settings.set(child.value, values[0]!);
+      const [setting, other] = [values[0]!, settings.get(child.value)];
+      if (setting.includes("-crl-")) continue;
+      if (other === undefined || (isCaSetting(setting) && !isCaSetting(other))) settings.set(child.value, setting);
     }
     const now = new Date(clock.wallMs());
     return [...settings]
       .map(([end, setting]) =>
-        examineCertificateExpiry(name, { end: new Date(end * 1_000), now, setting, holder: name }),
+        examineCertificateExpiry(name, {
+          end: new Date(end * 1_000),
+          now,
+          setting,
+          holder: name,
+          isCa: isCaSetting(setting),
+        }),
       )
       .filter(({ severity }) => severity !== "fine");
   }
+}
+
+function isCaSetting(setting: string): boolean {
+  return setting.endsWith("-ca-file");
 }
