@@ -40,3 +40,13 @@ test("traffic between members is counted under etcd's names", async () => {
   const lines = text.split("\n");
   for (const line of wanted) assert.ok(lines.includes(line), line);
 });
+
+test("only the last removed members keep their series", async () => {
+  const metrics = new Metrics();
+  const peers = peerMetrics(metrics.etcd, "a");
+  for (let n = 0; n < 40; n++) {
+    peers.roundTrip(`gone${n}`, 1);
+    peers.known(`gone${n}`, false);
+  }
+  assert.equal(new Set((await metrics.scrape()).text.match(/gone\d+/g)).size, 16);
+});

@@ -1,10 +1,14 @@
 import type { EtcdMetrics } from "../../platform/host/index.ts";
 import type { PeerMetrics } from "../peer/index.ts";
 
+/** The series of members that were removed before these are dropped. */
+const removedMembersMax = 16;
+
 /** Counts the transport's traffic in etcd's metrics. `local` is this member's ID as in the labels. */
 export function peerMetrics(etcd: EtcdMetrics, local: string): PeerMetrics {
   // As in etcd, a member knows itself, and a removed one stays at 0.
   etcd.etcd_network_known_peers.labels(local, local).set(1);
+  let removed: string[] = [];
   return {
     sentBytes: (to, bytes) => etcd.etcd_network_peer_sent_bytes_total.labels(to).inc(bytes),
     receivedBytes(from, bytes) {
@@ -12,7 +16,11 @@ export function peerMetrics(etcd: EtcdMetrics, local: string): PeerMetrics {
     },
     sendFailed: (to) => etcd.etcd_network_peer_sent_failures_total.labels(to).inc(),
     receiveFailed: (from) => etcd.etcd_network_peer_received_failures_total.labels(from).inc(),
-    known: (remote, isKnown) => etcd.etcd_network_known_peers.labels(local, remote).set(isKnown ? 1 : 0),
+    known(remote, isKnown) {
+      etcd.etcd_network_known_peers.labels(local, remote).set(isKnown ? 1 : 0);
+      removed = removed.filter((id) => id !== remote);
+      if (!isKnown && removed.push(remote) > removedMembersMax) dropSeries(etcd, removed.shift()!);
+    },
     active(remote, isActive) {
       etcd.etcd_network_active_peers.labels(local, remote).set(isActive ? 1 : 0);
       if (!isActive) etcd.etcd_network_disconnected_peers_total.labels(local, remote).inc();
@@ -43,4 +51,9 @@ export function peerMetrics(etcd: EtcdMetrics, local: string): PeerMetrics {
       }
     },
   };
+}
+
+function dropSeries(etcd: EtcdMetrics, remote: string): void {
+  for (const [name, metric] of Object.entries(etcd))
+    if (name.startsWith("etcd_network_") && "removeWith" in metric) metric.removeWith(remote);
 }

@@ -4,6 +4,9 @@ import { assert } from "../../platform/base/index.ts";
 /** Size at which a segment is full and the next one begins (etcd's SegmentSizeBytes: 64 MB, not MiB). */
 export const segmentBytesDefault = 64_000_000;
 
+/** The copies of segments with a torn tail that are kept. Each crash may leave one. */
+export const brokenCopiesMax = 3;
+
 /**
  * The most that is ever written but not yet durable. A crash can tear only the bytes of one unfinished write, so valid
  * records further than this after a hole were acknowledged, and the hole is corruption rather than a torn write.

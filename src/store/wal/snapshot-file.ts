@@ -158,7 +158,15 @@ export class SnapshotFiles {
   async purge(keep: number): Promise<string[]> {
     const { dir } = this.#options;
     if (keep === 0) return [];
-    const paths = (await this.#list()).slice(keep).map(({ name }) => `${dir}/${name}`);
+    const names = (await this.#disk.readDirectory(dir)).map(({ name }) => name).sort();
+    const oldestKept = names.filter((name) => parseSnapshotName(name) !== undefined).at(-keep) ?? "";
+    // Names sort by term and index. A crash or a full disk leaves an unfinished file.
+    const isOld = (name: string): boolean =>
+      name < oldestKept && parseSnapshotName(name.replace(/\.tmp$/, "")) !== undefined;
+    const paths = names
+      .filter(isOld)
+      .reverse()
+      .map((name) => `${dir}/${name}`);
     for (const path of paths) await this.#disk.remove(path);
     return paths;
   }

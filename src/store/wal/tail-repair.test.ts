@@ -174,3 +174,12 @@ test("a record of an unknown type in the middle is reported as such", async () =
     (error) => isCorruption(error) && error.code === "unknown-record-type",
   );
 });
+
+test("only the newest copies of torn segments are kept", async () => {
+  const disk = await diskWith(whole.subarray(0, lastFrame + 3));
+  const copies = [1, 2, 3, 4].map((n) => firstSegment.replace(/0\.wal$/, `${n}.wal.broken`));
+  for (const path of copies) await (await disk.open(path, "create")).close();
+  const { repaired } = await readBack(disk);
+  const kept = await Promise.all([...copies, repaired!.copy].map((path) => disk.exists(path)));
+  assert.deepEqual(kept, [false, false, true, true, true]);
+});

@@ -19,7 +19,7 @@ import {
   isFrameCutShort,
   lastNonZero,
 } from "./file-tail.ts";
-import { readSliceBytes, writeBytesMax } from "./limits.ts";
+import { brokenCopiesMax, readSliceBytes, writeBytesMax } from "./limits.ts";
 import type { RecordFault, SegmentEnd } from "./segment-scan.ts";
 import { corruption } from "./segments.ts";
 
@@ -120,6 +120,7 @@ export async function truncateTail(disk: Disk, damage: TailDamage, clock: Clock)
   try {
     const copy = `${damage.file}.broken`;
     if (await disk.exists(copy)) await disk.remove(copy);
+    await removeOldCopies(disk, dirname(copy));
     const into = await disk.open(copy, "create");
     try {
       await copyContent(file, into, clock);
@@ -133,6 +134,12 @@ export async function truncateTail(disk: Disk, damage: TailDamage, clock: Clock)
   } finally {
     await file.close();
   }
+}
+
+async function removeOldCopies(disk: Disk, dir: string): Promise<void> {
+  const names = (await disk.readDirectory(dir)).map(({ name }) => name);
+  const copies = names.filter((name) => /^[0-9a-f]{16}-[0-9a-f]{16}\.wal\.broken$/.test(name)).sort();
+  for (const name of copies.slice(0, 1 - brokenCopiesMax)) await disk.remove(`${dir}/${name}`);
 }
 
 async function copyContent(from: DiskFile, into: DiskFile, clock: Clock): Promise<void> {

@@ -111,6 +111,11 @@ export class Family<Labels extends readonly string[], I extends Instrument> {
     this.#series.delete(values.join("\0"));
   }
 
+  /** Removes every series in which some label has this value. */
+  removeWith(value: string): void {
+    for (const [key, { values }] of this.#series) if (values.includes(value)) this.#series.delete(key);
+  }
+
   series(): Iterable<{ readonly values: readonly string[]; readonly child: I }> {
     return this.#series.values();
   }
