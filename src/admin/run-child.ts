@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { restoreNodeVariables } from "../platform/base/index.ts";
+import { startTimer } from "../platform/base/long-timer.ts";
 
 /** The environment variables of a process. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -28,8 +29,7 @@ export function runChild(
 ): Promise<ChildExit> {
   return new Promise((resolve) => {
     const child = spawn(program, args, { env: restoreNodeVariables(env), stdio: ["ignore", isDiagnostic ? 2 : 1, 2] });
-    // Node fires a timer with a longer delay at once.
-    if (timeoutMs && timeoutMs < 2 ** 31) setTimeout(() => child.kill(), timeoutMs).unref();
+    if (timeoutMs) startTimer(timeoutMs, () => child.kill(), "unref");
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });
     });

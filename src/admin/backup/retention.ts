@@ -1,4 +1,5 @@
 // Decides which backups to remove after a new one was saved, and limits interim backups. Pure functions.
+import { estimateAgesMs } from "../../platform/base/index.ts";
 import { type Backup, isInOrder, isVerified, newestFirst } from "./backup-directory.ts";
 import { interimBackupsMax, interimPausesMs, interimWindowMs } from "./limits.ts";
 
@@ -45,10 +46,14 @@ export function planPruning(
   const places = sorted.map(({ isInterim }) => (isInterim ? count : count++));
   // The minimum of 2 ensures that the first backup after a loss never removes anything.
   if (ahead !== undefined && places[at]! < Math.max(countMax || countMin, 2)) return { kind: "hold", ahead };
+  const agesMs = estimateAgesMs(
+    added.takenAtMs,
+    sorted.map(({ takenAtMs }) => takenAtMs),
+  );
   const surplus = sorted.filter((backup, n) => {
     const place = places[n]!;
     const isTooMany = countMax > 0 && place >= countMax;
-    const isTooOld = ageMsMax > 0 && added.takenAtMs - backup.takenAtMs > ageMsMax;
+    const isTooOld = ageMsMax > 0 && agesMs[n]! > ageMsMax;
     return backup !== lastVerified && (isTooMany || (isTooOld && place >= countMin));
   });
   if (ahead === undefined || !surplus.includes(ahead)) return { kind: "remove", surplus };

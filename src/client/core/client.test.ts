@@ -4,7 +4,7 @@ import { test } from "node:test";
 import type { ServerDuplexStream } from "@grpc/grpc-js";
 import { freeAddress } from "../../../test/support/addresses.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { ClientError, Status } from "../light/index.ts";
+import { ClientError, clientLimits, Status } from "../light/index.ts";
 import { Client } from "./client.ts";
 import { FakeServer, streaming } from "./testing/fake-server.ts";
 import { ManualDeps } from "./testing/manual-deps.ts";
@@ -32,6 +32,26 @@ test("a stream returns one response after the other until it is cancelled", asyn
     else stream.cancel();
   }
   assert.equal(responses, 3);
+});
+
+test("a connection is replaced before its stream IDs run out, and keeps its streams", async (t) => {
+  t.mock.property(clientLimits, "callsPerConnectionMax", 3);
+  const peers = new Set<string>();
+  const server = await FakeServer.start(t, [
+    streaming(Watch, (call) => {
+      peers.add(call.getPeer());
+      call.on("data", () => call.write(WatchResponse.create({ created: true })));
+    }),
+  ]);
+  const client = new Client({ endpoints: [server.endpoint] });
+  t.after(() => client.close());
+  const streams = [];
+  for (let n = 0; n < 5; n++) streams.push(await client.stream(Watch));
+  for (const stream of streams) {
+    stream.send(request);
+    assert.equal((await stream.responses().next()).done, false);
+  }
+  assert.ok(peers.size > 1);
 });
 
 test("closing the client ends its streams", async (t) => {

@@ -6,6 +6,7 @@ import {
   type ServiceError,
   status,
 } from "@grpc/grpc-js";
+import { timerDelayMsMax } from "../../platform/base/long-timer.ts";
 import {
   type ClientSettings,
   clientLimits,
@@ -31,6 +32,7 @@ export class GrpcConnection implements StreamConnection {
   readonly #closed = new AbortController();
   /** The functions that fail the pending calls. */
   readonly #calls = new Set<(reason: ClientError) => void>();
+  #begunCalls = 0;
   #socket: Socket | undefined;
   #silenceTimer: NodeJS.Timeout | undefined;
 
@@ -67,9 +69,9 @@ export class GrpcConnection implements StreamConnection {
       "grpc.max_receive_message_length": settings.receiveBytesMax,
       "grpc.max_send_message_length": settings.sendBytesMax,
       "grpc-node.flow_control_window": clientLimits.receiveWindowBytes,
-      "grpc.keepalive_time_ms": settings.keepaliveTimeMs,
+      "grpc.keepalive_time_ms": Math.min(settings.keepaliveTimeMs, timerDelayMsMax),
       // The library would also give up while the ping's ACK waits behind a large response. See `track`.
-      "grpc.keepalive_timeout_ms": 2 ** 31 - 1,
+      "grpc.keepalive_timeout_ms": timerDelayMsMax,
       // Clients in the same process must not share connections.
       "grpc.use_local_subchannel_pool": 1,
     });
@@ -77,11 +79,16 @@ export class GrpcConnection implements StreamConnection {
 
   /** @throws {ClientError} if the connection accepts no more calls */
   get #openChannel(): Channel {
-    if (!this.isOpen) throw notConnectedError(this.endpoint);
+    if (!this.#isReady) throw notConnectedError(this.endpoint);
+    this.#begunCalls++;
     return this.#channel;
   }
 
   get isOpen(): boolean {
+    return this.#isReady && this.#begunCalls < clientLimits.callsPerConnectionMax;
+  }
+
+  get #isReady(): boolean {
     return this.#channel.getChannel().getConnectivityState(false) === connectivityState.READY;
   }
 

@@ -1,7 +1,9 @@
 // HTTP/1.1 GET at a client or peer endpoint, for `/metrics`, `/version` and the like.
+
 import type { X509Certificate } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
+import { timerDelayMsMax } from "../../platform/base/long-timer.ts";
 import { createPlainAgent, createTlsAgent, findHttpProxy } from "../../platform/dial/index.ts";
 import type { VerifiedPeer } from "../../platform/x509/index.ts";
 import { tlsFor } from "./client-options.ts";
@@ -31,7 +33,7 @@ export interface HttpGetResponse {
  * @throws {Error} without a complete response, or if its body exceeds the limit
  */
 export async function httpGet(endpoint: Endpoint, options: HttpGetOptions): Promise<HttpGetResponse> {
-  const signal = AbortSignal.timeout(options.timeoutMs);
+  const signal = AbortSignal.timeout(Math.min(Math.ceil(options.timeoutMs), timerDelayMsMax));
   const { response, certificate } = await httpGetStream(endpoint, { path: options.path, tls: options.tls, signal });
   return { ...(await readResponse(response, options.bodyBytesMax)), certificate };
 }

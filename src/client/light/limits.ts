@@ -9,6 +9,11 @@ export const clientLimits = {
   sendBytesMax: 2 * mib,
   /** Responses have no limit of their own; this is the largest length in gRPC (clientv3: MaxCallRecvMsgSize). */
   receiveBytesMax: 2 ** 31 - 1,
+  /**
+   * HTTP/2 has IDs for 2^30 calls, and the gRPC library fails all later ones without closing the connection. The rest
+   * is for the probes of streams that stay on it.
+   */
+  callsPerConnectionMax: 2 ** 29,
   /** What a server may send without a window update, on each stream and on the connection. */
   receiveWindowBytes: 16 * mib,
   /** The maximum number of keys in one page of a large range. Keys-only reads always use this size. */

@@ -1,7 +1,4 @@
-import type { Clock, MonotonicMs, Timer, WallMs } from "../base/index.ts";
-
-/** Longest delay a Node timer can hold (2^31 - 1 ms); a longer one would fire at once. */
-const timerDelayMsMax = 2_147_483_647;
+import { type Clock, type MonotonicMs, startTimer, type Timer, type WallMs } from "../base/index.ts";
 
 /** The machine's clocks and timers. Timers do not keep the process alive: see keep-alive.ts. */
 export class RealClock implements Clock {
@@ -20,20 +17,8 @@ export class RealClock implements Clock {
     return (user + system) / 1_000;
   }
 
-  /** Delays above 2^31 - 1 ms (24.8 days) are split into several timers; negative ones count as 0. */
   after(delayMs: number, run: () => void): Timer {
-    const dueMs = performance.now() + delayMs;
-    let handle: NodeJS.Timeout;
-    const arm = (leftMs: number): void => {
-      if (leftMs > timerDelayMsMax) {
-        handle = setTimeout(() => arm(dueMs - performance.now()), timerDelayMsMax);
-      } else {
-        handle = setTimeout(run, Math.max(0, leftMs));
-      }
-      handle.unref();
-    };
-    arm(delayMs);
-    return { cancel: () => clearTimeout(handle) };
+    return startTimer(delayMs, run, "unref");
   }
 
   soon(run: () => void): void {

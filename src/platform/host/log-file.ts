@@ -1,9 +1,9 @@
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync } from "node:fs";
-import { readdir, readFile, rm } from "node:fs/promises";
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readdirSync, renameSync } from "node:fs";
+import { readdir, readFile, rm, stat } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { errorMessage, type LogRotation } from "../base/index.ts";
+import { errorMessage, estimateAgesMs, type LogRotation } from "../base/index.ts";
 import { DescriptorSink, type OutputOptions } from "./log-sink.ts";
 import { replaceFile } from "./staged-file.ts";
 
@@ -11,35 +11,42 @@ const dayMs = 86_400_000;
 /** Names of open descriptors, such as /dev/fd/2. */
 const descriptorName = /^\/(dev\/fd|proc)\//;
 
-/** `etcd.log` becomes `etcd-2006-01-02T15-04-05.000.log`, the usual name for rotated files. */
+/**
+ * `etcd.log` becomes `etcd-2006-01-02T15-04-05.000.log`, the usual name for rotated files. The name sorts after all
+ * earlier ones whatever the clock says, because `maxbackups` removes files in that order.
+ */
 function backupPath(path: string, rotation: LogRotation): string {
   const nowMs = Date.now();
   const offsetMs = rotation.localtime ? new Date(nowMs).getTimezoneOffset() * 60_000 : 0;
-  const stamp = new Date(nowMs - offsetMs).toISOString().slice(0, -1).replaceAll(":", "-");
+  const lastMs = selectBackups(path, readdirSync(dirname(path)))[0]?.atMs ?? 0;
+  const stamp = new Date(Math.max(nowMs - offsetMs, lastMs + 1)).toISOString().slice(0, -1).replaceAll(":", "-");
   const extension = extname(path);
   return join(dirname(path), `${basename(path, extension)}-${stamp}${extension}`);
 }
 
 /** Rotated files of this log in its directory, newest first, with the time in their name. */
-async function listBackups(path: string): Promise<{ path: string; atMs: number }[]> {
+function selectBackups(path: string, names: readonly string[]): { path: string; atMs: number }[] {
   const extension = extname(path);
   const prefix = `${basename(path, extension)}-`;
   const found: { path: string; atMs: number }[] = [];
-  for (const name of await readdir(dirname(path))) {
+  for (const name of names) {
     if (!name.startsWith(prefix)) continue;
     const stamp = /^(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d\.\d{3})(.*)/.exec(name.slice(prefix.length));
     if (stamp === null || ![extension, `${extension}.gz`].includes(stamp[5]!)) continue;
     const atMs = Date.parse(`${stamp[1]}T${stamp[2]}:${stamp[3]}:${stamp[4]}Z`);
-    found.push({ path: join(dirname(path), name), atMs });
+    if (!Number.isNaN(atMs)) found.push({ path: join(dirname(path), name), atMs });
   }
   return found.sort((a, b) => b.atMs - a.atMs);
 }
 
 async function tidyBackups(path: string, rotation: LogRotation): Promise<void> {
-  const backups = await listBackups(path);
+  const backups = selectBackups(path, await readdir(dirname(path)));
+  const timesMs: number[] = [];
+  for (const backup of backups) timesMs.push(Math.min(backup.atMs, (await stat(backup.path)).mtimeMs));
+  const agesMs = estimateAgesMs(Date.now(), timesMs);
   for (const [age, backup] of backups.entries()) {
     const tooMany = rotation.maxbackups > 0 && age >= rotation.maxbackups;
-    const tooOld = rotation.maxage > 0 && Date.now() - backup.atMs > rotation.maxage * dayMs;
+    const tooOld = rotation.maxage > 0 && agesMs[age]! > rotation.maxage * dayMs;
     if (tooMany || tooOld) {
       await rm(backup.path, { force: true });
     } else if (rotation.compress && !backup.path.endsWith(".gz")) {

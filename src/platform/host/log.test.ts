@@ -235,10 +235,29 @@ test("control characters are escaped in both formats and in the journal", () => 
   }
 });
 
-test("old files are removed at the start, without a rotation", async (t) => {
+const rotatedName = (days: number) =>
+  `etcd-${new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10)}T00-00-00.000.log`;
+
+test("old files are removed at the start, but not all of them after the clock has jumped ahead", async (t) => {
+  for (const jumpDays of [0, 400]) {
+    const directory = tempDirectory(t);
+    const names = [12, 9, 5, 2].map((days) => rotatedName(-days - jumpDays));
+    for (const name of names) writeFileSync(join(directory, name), "");
+    const rotation = parseLogRotation('{"MaxAge":7}');
+    await new Log({ clock: new ManualClock(), outputs: [join(directory, "etcd.log")], rotation }).close();
+    assert.deepEqual(readdirSync(directory).sort(), [...names.slice(2), "etcd.log"]);
+  }
+});
+
+test("a file that was rotated while the clock was ahead does not displace later ones", async (t) => {
   const directory = tempDirectory(t);
-  writeFileSync(join(directory, "etcd-2020-01-02T03-04-05.000.log"), "");
-  const rotation = parseLogRotation('{"MaxAge":7}');
-  await new Log({ clock: new ManualClock(), outputs: [join(directory, "etcd.log")], rotation }).close();
-  assert.deepEqual(readdirSync(directory), ["etcd.log"]);
+  const path = join(directory, "etcd.log");
+  writeFileSync(join(directory, rotatedName(400)), "");
+  writeFileSync(path, Buffer.alloc(1 << 20));
+  const rotation = parseLogRotation('{"maxsize":1,"maxbackups":1}');
+  const log = new Log({ clock: new ManualClock(), outputs: [path], rotation });
+  log.logger("a.ts").info("rotates");
+  await log.close();
+  const [kept, ...others] = readdirSync(directory).sort();
+  assert.deepEqual([readFileSync(join(directory, kept!)).length, others], [1 << 20, ["etcd.log"]]);
 });

@@ -3,6 +3,7 @@ import type { Stats } from "node:fs";
 import { lstat, mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Disk, Logger } from "../../platform/base/index.ts";
+import { startTimer } from "../../platform/base/index.ts";
 import {
   type Account,
   actAs,
@@ -108,16 +109,16 @@ export async function withStoppedMember<T>(
 }
 
 async function lockWithin(dataDir: string, tools: MemberTools, waitMs: number): Promise<DataDirLock> {
-  // This uses `setTimeout` because the timers of `tools.clock` do not keep the process alive.
+  // The timers of `tools.clock` do not keep the process alive.
   const abort = new AbortController();
-  const timer = setTimeout(() => abort.abort(new Error("waited long enough")), waitMs);
+  const timer = startTimer(waitMs, () => abort.abort(new Error("waited long enough")), "ref");
   try {
     return await lockQuietly(dataDir, tools, abort.signal);
   } catch (error) {
     if (!abort.signal.aborted) throw error;
     throw new DataInUseError(dataDir);
   } finally {
-    clearTimeout(timer);
+    timer.cancel();
   }
 }
 
@@ -128,17 +129,13 @@ export interface DataDirWait {
   note(): void;
 }
 
-/** The longest delay of Node's timers; a longer timeout counts as none. */
-const timerMsMax = 0x7fff_ffff;
-
 /** Like `acquireDataDir`, for a wait that may be long. */
 export async function waitForDataDir(
   dataDir: string,
   tools: MemberTools,
   { timeoutMs, note }: DataDirWait,
 ): Promise<DataDirLock> {
-  const isLimited = timeoutMs > 0 && timeoutMs <= timerMsMax;
-  const locked = isLimited ? lockWithin(dataDir, tools, timeoutMs) : lockQuietly(dataDir, tools);
+  const locked = timeoutMs > 0 ? lockWithin(dataDir, tools, timeoutMs) : lockQuietly(dataDir, tools);
   const first = setTimeout(note, lockNoteMs);
   return rejectUnfinished(dataDir, await keepAliveDuring(locked).finally(() => clearTimeout(first)));
 }

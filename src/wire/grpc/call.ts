@@ -242,7 +242,6 @@ export abstract class Call implements ServerCall {
   protected armDeadline(): void {
     if (this.deadlineMs === undefined || this.#isOver || this.#deadlineTimer !== undefined) return;
     const leftMs = Math.max(0, this.deadlineMs - this.context.clock.monotonicMs());
-    if (leftMs > timerMsMax) return;
     this.#deadlineTimer = this.context.clock.after(leftMs, () => {
       this.#cancel("deadline", deadlineError());
     });
@@ -333,6 +332,3 @@ export abstract class Call implements ServerCall {
 function deadlineError(): StatusError {
   return new StatusError(StatusCode.deadlineExceeded, "context deadline exceeded");
 }
-
-/** The longest delay of Node's timers, 24.8 days; a later deadline counts as none. */
-const timerMsMax = 0x7fff_ffff;

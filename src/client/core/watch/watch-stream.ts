@@ -88,10 +88,13 @@ export class WatchStream<Watch extends ResumableWatch> {
   }
 
   /** Handles a cancellation by the server. Returns the watch, unless it was removed before. */
-  onCanceled({ watchId }: WatchResponse): Watch | undefined {
+  onCanceled({ watchId, compactRevision }: WatchResponse): Watch | undefined {
     const watch = this.#active.get(watchId);
     this.#active.delete(watchId);
-    if (watch !== undefined) detach(watch);
+    if (watch === undefined) return undefined;
+    detach(watch);
+    // A compacted watch keeps its ID, and counts towards the stream's limit, until the client cancels it.
+    if (compactRevision > 0) this.#sendCancel(watchId);
     return watch;
   }
 

@@ -187,6 +187,16 @@ test("compaction ends a watch, and the error has the compact revision", async (t
   assert.deepEqual(await responses.next(), { done: true, value: undefined });
 });
 
+test("a compacted watch is cancelled, so that its ID is free", async (t) => {
+  const { client, watches } = await setUp(t);
+  const [compacted] = [client.watch(key), client.watch(key)];
+  const stream = await watches.next();
+  for (const id of [0, 1]) await stream.create(id, 10);
+  stream.respond({ watchId: 0n, canceled: true, compactRevision: 8 });
+  await failureOf(compacted);
+  assert.equal((await stream.request()).cancelRequest?.watchId, 0n);
+});
+
 test("a rejected watch reports the reason, and does not affect the others", async (t) => {
   const { client, watches } = await setUp(t);
   const refused = client.watch(key);

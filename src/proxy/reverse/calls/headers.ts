@@ -1,6 +1,7 @@
 // Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
 
 import { unescape as percentDecode } from "node:querystring";
+import { formatTimeout } from "../../../client/light/index.ts";
 import { canonicalHost, stripPort } from "../../../platform/address/index.ts";
 import { etcdErrors } from "../../../platform/base/index.ts";
 import { browserFields, intermediaryField } from "../../../wire/http/index.ts";
@@ -144,9 +145,7 @@ export function withClientAddress(headers: OutgoingHeaders, remoteAddress: strin
 /** Replaces `grpc-timeout` with the time that is left after a request has waited for a member. */
 export function withTimeout(headers: OutgoingHeaders, leftMs: number): OutgoingHeaders {
   const pairs = headers instanceof ConstantHeaders ? headers.fields : headers;
-  return pairs.map(([name, value]) =>
-    name === "grpc-timeout" ? [name, `${Math.max(1, Math.ceil(leftMs))}m`] : [name, value],
-  );
+  return pairs.map(([name, value]) => (name === "grpc-timeout" ? [name, formatTimeout(leftMs)] : [name, value]));
 }
 
 /**

@@ -11,6 +11,7 @@ import type { Duplex, Readable } from "node:stream";
 import { decideRetry } from "../../../client/policy/index.ts";
 import { parseUrlAddress } from "../../../platform/address/index.ts";
 import type { Reservation } from "../../../platform/base/index.ts";
+import { timerDelayMsMax } from "../../../platform/base/index.ts";
 import {
   type ClientSession,
   type Member,
@@ -239,7 +240,8 @@ export class HttpForwarder {
       },
       protocol: isSecure ? "https:" : "http:",
     });
-    if (readTimeoutMs > 0) {
+    // Node would shorten a longer timeout, with a warning for each request.
+    if (readTimeoutMs > 0 && readTimeoutMs <= timerDelayMsMax) {
       outgoing.setTimeout(readTimeoutMs, () => {
         outgoing.destroy(new Error(`no response within ${readTimeoutMs} ms`));
       });

@@ -117,7 +117,7 @@ export class RepairJournal {
   }
 
   addRepair(cause: string): Promise<void> {
-    const repairs = [...this.recent, { atMs: this.#place.clock.wallMs(), cause }].slice(-repairsKeptMax);
+    const repairs = [...this.#history.repairs, { atMs: this.#place.clock.wallMs(), cause }].slice(-repairsKeptMax);
     return this.saveHistory({ repairs });
   }
 

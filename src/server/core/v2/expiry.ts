@@ -76,5 +76,5 @@ export class V2Expiry {
   }
 }
 
-/** Timer delays are limited to 31 bits. */
-const timerMsMax = 2 ** 31 - 1;
+/** The wall clock may be corrected while a timer runs. */
+const timerMsMax = 10_000;
