@@ -32,6 +32,8 @@ export class Site implements Installation {
   readonly #hosts: Host[] = [];
   #offsetMs = 0;
   #release = 0;
+  #preloads: readonly string[] = [];
+  #settings: Readonly<Record<string, string>> = {};
 
   private constructor(parent: string) {
     this.directory = mkdtempSync(join(parent, "etcd-site-"));
@@ -42,13 +44,24 @@ export class Site implements Installation {
    * @param startDays - How far the clock is ahead at first.
    * @param isPlain - Leaves out TLS and users.
    * @param parent - The directory for the machines' files.
+   * @param preloads - Scripts that every program loads first.
+   * @param settings - Variables for every program.
    */
   static async create(
     t: Teardown,
-    { size = 3, startDays = 0, initFlags = [] as readonly string[], parent = fastDataParent, isPlain = false } = {},
+    {
+      size = 3,
+      startDays = 0,
+      initFlags = [] as readonly string[],
+      parent = fastDataParent,
+      isPlain = false,
+      preloads = [] as readonly string[],
+      settings = {},
+    } = {},
   ): Promise<Site> {
     const site = new Site(parent);
     t.after(() => site.#dispose());
+    [site.#preloads, site.#settings] = [[join(import.meta.dirname, "shifted-clock.cjs"), ...preloads], settings];
     site.advanceClock(startDays);
     const restart = (name: string) => site.members.find((host) => host.name === name)!.restart();
     site.restartFlags = ["--restart-command", await restartCommand(t, restart)];
@@ -59,9 +72,14 @@ export class Site implements Installation {
   }
 
   get env(): Record<string, string> {
-    const preload = `--require=${join(import.meta.dirname, "shifted-clock.cjs")}`;
+    const preload = this.#preloads.map((path) => `--require=${path}`).join(" ");
     const clock = { TEST_CLOCK_FILE: join(this.directory, "clock"), APPLIANCE_NODE_OPTIONS: preload };
-    return { ...clock, ...(process.env.APPLIANCE_TEST_BUILD === undefined && { NODE_OPTIONS: preload }), ...tuning };
+    return {
+      ...clock,
+      ...(process.env.APPLIANCE_TEST_BUILD === undefined && { NODE_OPTIONS: preload }),
+      ...tuning,
+      ...this.#settings,
+    };
   }
 
   command(name: "etcd" | "etcdctl"): readonly [string, ...string[]] {

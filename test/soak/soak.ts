@@ -9,10 +9,10 @@ import { processUsage } from "../../bench/usage.ts";
 import { lastRecorded } from "../admin/backup/recording.ts";
 import { appUser, type Site } from "../lifecycle/site.ts";
 import { eventually } from "../support/cluster/eventually.ts";
-import { EtcdProcess } from "../support/etcd-process.ts";
-import { type Host, hangTimeout } from "../support/hosts/host.ts";
+import { hangTimeout } from "../support/hosts/host.ts";
 import { visit } from "./churn.ts";
 import { Load } from "./load.ts";
+import { backUp, listCertificates, moveLeader, startRecorder } from "./operations.ts";
 import { findQuantile, findTrend, type Tolerance } from "./trends.ts";
 
 export interface SoakOptions {
@@ -50,8 +50,7 @@ export async function soak(site: Site, options: SoakOptions): Promise<void> {
   cleanup.defer(() => load.close());
   const watched = <T>(work: Promise<T>) => Promise.race([work, load.failed]);
   await watched(load.fill().then(() => backUp(m1)));
-  const env = { ...process.env, ...m1.env, ...listBackupSettings(m1) };
-  const recorder = new EtcdProcess([...site.command("etcdctl"), "backup", "--follow"], { env });
+  const recorder = startRecorder(site);
   cleanup.defer(async () => void (await recorder.kill()));
   const pids = { m1: m1.pid, proxy: site.proxy.pid, recorder: recorder.child.pid! };
   const [samples] = await watched(Promise.all([measure(site, { ...options, load, pids }), disturb(site, options)]));
@@ -154,35 +153,8 @@ async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
   }
 }
 
-async function moveLeader({ members }: Site, target: Host): Promise<void> {
-  const endpoints = members.flatMap(({ isRunning, clientUrl }) => (isRunning ? [clientUrl] : [])).join();
-  const move = async (): Promise<boolean> => {
-    const { stdout } = await target.tryCtl(["member", "list"]);
-    const id = new RegExp(`^(\\w+), started, ${target.name}`, "m").exec(stdout)?.[1];
-    return id !== undefined && (await target.tryCtl(["--endpoints", endpoints, "move-leader", id])).exit === 0;
-  };
-  await eventually(`${target.name} leads`, move, hangTimeout);
-}
-
-function listBackupSettings(host: Host): Record<string, string> {
-  return {
-    ETCD_BACKUP_MEMBER_FILE: host.at("etcd.conf"),
-    ETCD_BACKUP_DIRECTORY: host.at("backups"),
-    ETCD_BACKUP_CONTINUOUS: "yes",
-    ETCD_BACKUP_KEEP: "2",
-  };
-}
-
-async function backUp(host: Host): Promise<void> {
-  const { exit, stderr } = await host.tryCtl(["backup"], listBackupSettings(host));
-  assert.equal(exit, 0, stderr);
-}
-
 async function renewCertificates(site: Site): Promise<void> {
-  const readSerials = (): string[] =>
-    [...site.members.map((host) => host.certificate(`${host.name}.crt`)), site.proxy.certificate("p1-proxy.pem")].map(
-      (certificate) => certificate!.serialNumber,
-    );
+  const readSerials = (): string[] => listCertificates(site).map(({ serialNumber }) => serialNumber);
   const before = readSerials();
   site.advanceClock(renewalDays);
   await eventually(
