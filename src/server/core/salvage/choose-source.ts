@@ -26,6 +26,8 @@ export interface SalvageSource {
   readonly lacksEntries: boolean;
   /** That many of the entries follow the database's position without a gap. */
   readonly contiguousLength: number;
+  /** The entries after the last gap, if the WAL has one before its end. */
+  readonly tail?: readonly Entry[];
 }
 
 /**
@@ -50,6 +52,7 @@ export async function chooseSource(location: SalvageLocation): Promise<SalvageSo
       source = { ...other, database: { ...database, damage: latest!.damage } };
   }
   const { entries: later = [], tailLength = 0 } = remains ?? {};
+  const tail = later.slice(later.length - tailLength);
   let { survey } = source;
   // An entry makes at most one revision. If those before the gap cannot reach the segments, these have later writes.
   if (source.lacksEntries && revision > survey.revision + (later.length > 0 ? 0 : source.entries.length))
@@ -58,7 +61,8 @@ export async function chooseSource(location: SalvageLocation): Promise<SalvageSo
   const blank = { type: EntryType.normal, data: Buffer.alloc(0) };
   const all = [...source.entries, ...later.map((one) => (one.type === EntryType.normal ? one : { ...one, ...blank }))];
   const entries = survey.isUnbounded ? skipApplied(all, survey, source.lacksEntries ? tailLength : all.length) : all;
-  if (latest!.position.index + survey.newest.size + entries.length > 0) return { ...source, survey, entries, revision };
+  if (latest!.position.index + survey.newest.size + entries.length > 0)
+    return { ...source, survey, entries, tail, revision };
   throw new Error(`Cannot salvage anything from ${dirs.store} and ${dirs.wal}; check the paths, or restore a backup`);
 }
 

@@ -10,13 +10,14 @@ export interface EntryWrites {
   readonly deletes: readonly etcdserverpb.DeleteRangeRequest[];
   readonly ranges: readonly etcdserverpb.RangeRequest[];
   readonly compares: readonly etcdserverpb.Compare[];
+  readonly hasUser: boolean;
   readonly granted: bigint | undefined;
   readonly revoked: bigint | undefined;
 }
 
 export function describeWrites(entry: Entry): EntryWrites {
   const content = decodeLogRequest(entry);
-  const { put, deleteRange, txn, leaseGrant, leaseRevoke } = content?.kind === "v3" ? content.request : {};
+  const { header, put, deleteRange, txn, leaseGrant, leaseRevoke } = content?.kind === "v3" ? content.request : {};
   const txns = txn === undefined ? [] : allTxns(txn);
   const operations = txns.flatMap(({ success, failure }) => [...success, ...failure]);
   return {
@@ -24,6 +25,7 @@ export function describeWrites(entry: Entry): EntryWrites {
     deletes: deleteRange ? [deleteRange] : operations.flatMap(({ requestDeleteRange }) => requestDeleteRange ?? []),
     ranges: operations.flatMap(({ requestRange }) => requestRange ?? []),
     compares: txns.flatMap(({ compare }) => compare),
+    hasUser: Boolean(header?.username),
     granted: leaseGrant?.id,
     revoked: leaseRevoke?.id,
   };

@@ -1,8 +1,10 @@
 // Salvages everything but the keys.
+
 import { goQuote } from "../../../platform/base/index.ts";
 import { type Backend, type Bucket, type BucketEntry, storedBuckets } from "../../../store/backend/index.ts";
 import { authpb, leasepb } from "../../../wire/protobuf/index.ts";
 import type { SalvageSource } from "./choose-source.ts";
+import { describeWrites } from "./entry-writes.ts";
 
 /** Long enough for an operator to decide about the keys of a lost lease. */
 const lostLeaseTtlSeconds = 3_600n;
@@ -62,8 +64,14 @@ function keepReachable(entries: readonly BucketEntry[]): BucketEntry[] {
 export type SalvagedAuth = "enabled" | "disabled" | "lost";
 
 /** If the setting is lost, authentication is enabled, unless nobody could administer the cluster then. */
-export async function settleAuth({ database, lacksEntries }: SalvageSource, into: Backend): Promise<SalvagedAuth> {
-  const isUnknown = database.inexact.has("auth") || (lacksEntries && database.damage.length > 0);
+export async function settleAuth(
+  { database, lacksEntries, tail = [] }: SalvageSource,
+  into: Backend,
+): Promise<SalvagedAuth> {
+  // Clients that all write without a user after the last gap show that no lost entry has enabled authentication.
+  const writes = tail.map(describeWrites);
+  const isAnonymous = writes.some(({ puts }) => puts.length > 0) && !writes.some(({ hasUser }) => hasUser);
+  const isUnknown = database.inexact.has("auth") || (lacksEntries && database.damage.length > 0 && !isAnonymous);
   const isEnabled = (await into.get("auth", authEnabledKey))?.[0] === 1;
   // The replay of an entry that enables authentication fails if the user root is lost.
   if (!isUnknown && !database.inexact.has("authUsers")) return isEnabled ? "enabled" : "disabled";

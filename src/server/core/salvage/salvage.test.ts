@@ -266,3 +266,14 @@ test("the entries after a zeroed page are used, and all keys are listed", async 
   const { values, uncertainKeys } = await run(disk);
   assert.deepEqual([values.k39, uncertainKeys.length], ["new".repeat(100), 40]);
 });
+
+test("without a backend, a gap may hide that authentication was enabled, unless later writes have no user", async () => {
+  for (const username of ["", "app"]) {
+    const header = pb.RequestHeader.create({ id: 1n, username });
+    const requests = Array.from({ length: 40 }, (_, n) => ({ header, put: put(`k${n}`, "v".repeat(500)) }));
+    const disk = await writeMember(requests, { isRestored: false });
+    await disk.rename(dirs.store, "/lost");
+    [...disk.walk(dirs.wal)][0]![1].damage(Buffer.alloc(4_096), 4_096);
+    assert.equal((await run(disk)).auth, username === "" ? "disabled" : "lost");
+  }
+});
