@@ -29,7 +29,12 @@ interface StreamOptions extends WatchContext {
 /** A watch stream that checks whether its responses come in time, and whether each rejection or end has a cause. */
 export class CheckedStream {
   readonly model: WatchModel;
-  readonly creating: { request: etcdserverpb.WatchCreateRequest; mustBeRejected: boolean; sentMs: number }[] = [];
+  readonly creating: {
+    request: etcdserverpb.WatchCreateRequest;
+    mustBeRejected: boolean;
+    sentMs: number;
+    canceledMs?: number;
+  }[] = [];
   isOpen = true;
   readonly #world: World;
   readonly #options: StreamOptions;
@@ -68,6 +73,9 @@ export class CheckedStream {
     const watcher = this.model.watchers.get(watchId);
     if (watcher === undefined || watcher.canceledMs !== undefined) return;
     watcher.canceledMs = this.#nowMs;
+    // If a restore ends this watch first, the request applies to the one that is being created with its ID.
+    for (const one of this.creating)
+      if (watchId !== 0n && one.request.watchId === watchId) one.canceledMs = this.#nowMs;
     this.#log(`cancels ${watchId}`);
     this.#call.send(WatchRequest.create({ cancelRequest: WatchCancelRequest.create({ watchId }) }));
   }
@@ -156,7 +164,7 @@ export class CheckedStream {
 
   #onCreated(response: Response): void {
     const { accounts, login } = this.#options;
-    const { request, mustBeRejected, sentMs } = this.creating.shift()!;
+    const { request, mustBeRejected, sentMs, canceledMs } = this.creating.shift()!;
     const { canceled, cancelReason } = response;
     this.#countFailover("a creation", sentMs);
     if (canceled) {
@@ -168,6 +176,7 @@ export class CheckedStream {
     } else {
       this.#check(!mustBeRejected, "a client gets only what its identity may", `user "${login.user}" has a watch`);
       this.model.onCreated(request, response);
+      if (canceledMs !== undefined) this.model.watchers.get(response.watchId)!.canceledMs = canceledMs;
     }
   }
 
