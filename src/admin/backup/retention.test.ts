@@ -40,6 +40,12 @@ test("backups that are too old are removed, except the newest ones", () => {
   assert.deepEqual(gone(5, { ageDays: 3, countMax: 2 }), [0, 1, 2]);
 });
 
+test("a clock that jumps ahead removes no more than another day would", () => {
+  const [earlier, added] = [daily(8), createBackupEntry(new Date(start + 400 * dayMs), 100)];
+  const retention = { countMax: 0, ageMsMax: 7 * dayMs, countMin: 1 };
+  assert.deepEqual(planPruning(added, earlier, retention), { kind: "remove", surplus: [earlier[0]] });
+});
+
 test("nothing is removed if an old backup is ahead of the new one", () => {
   const [ahead, added] = [createBackupEntry(new Date(start), 500), createBackupEntry(new Date(start + dayMs), 20)];
   const retention = { countMax: 1, ageMsMax: 1, countMin: 1 };

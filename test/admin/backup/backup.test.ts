@@ -92,7 +92,7 @@ test("old backups are removed if there are too many, and nothing else is", async
   assert.deepEqual(await place.names(), [...others, ...old.slice(1), basename(path)].sort());
   assert.equal((await place.metrics()).kept, 3);
   const { stdout } = await place.run(server.endpoint, ["-w", "json"], {
-    ETCD_BACKUP_KEEP_FOR: "720h",
+    ETCD_BACKUP_KEEP_FOR: "12h",
     ETCD_BACKUP_KEEP_AT_LEAST: "2",
   });
   const output = JSON.parse(stdout) as { removed: string[]; isHeld: boolean };
