@@ -132,11 +132,11 @@ export class Network {
     const bytes = encodes ? encodeMessage(message) : undefined;
     const receive = (): ReceivedMessage =>
       bytes === undefined ? message : decodeMessage(Buffer.from(bytes), 0, bytes.length);
-    this.#carry(message, { link, receive });
+    this.#carry(message, { link, receive, lost });
     // Real connections do not duplicate messages. Raft tolerates duplicates, but a proposal would be executed twice.
     if (message.type === MessageType.prop || !chance(random, conditions.doubledPerMille)) return;
     count("message doubled");
-    this.#carry(message, { link, receive });
+    this.#carry(message, { link, receive, lost });
   }
 
   /**
@@ -164,7 +164,10 @@ export class Network {
     return between(this.#deps.random, conditions.delayMs);
   }
 
-  #carry({ from, to }: Message, { link, receive }: { readonly link: Link; receive(): ReceivedMessage }): void {
+  #carry(
+    { from, to, type }: Message,
+    { link, receive, lost }: { readonly link: Link; receive(): ReceivedMessage; lost(): void },
+  ): void {
     const { loop, random, count } = this.#deps;
     const { conditions } = link;
     const arrivalMs = loop.nowMs + between(random, conditions.delayMs);
@@ -174,6 +177,8 @@ export class Network {
     if (!overtakes) link.busyUntilMs = dueMs;
     loop.after(dueMs - loop.nowMs, () => {
       const endpoint = this.endpoint(to);
+      // Raft repeats no proposal. TCP would deliver it late, or report a broken connection.
+      if (link.conditions.isCut && type === MessageType.prop) lost();
       if (endpoint === undefined || link.conditions.isCut) return;
       endpoint.incarnation.after(0, () => this.#deliver(from, { endpoint, receive }));
     });

@@ -1,5 +1,6 @@
 import type { Clock, MonotonicMs, Random } from "../../../src/platform/base/index.ts";
 import type { Message, ReceivedMessage } from "../../../src/raft/index.ts";
+import { MessageType } from "../../../src/raft/index.ts";
 import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
 import type {
   PeerHandler,
@@ -72,7 +73,12 @@ export class SimulatedTransport implements PeerTransport {
     for (const message of messages) {
       const { to } = message;
       if (!this.#known.has(to) && !this.#strangers.has(to)) continue;
-      network.send(message, () => incarnation.after(1, () => handler.unreachable(to)));
+      network.send(message, () =>
+        incarnation.after(1, () => {
+          handler.unreachable(to);
+          if (message.type === MessageType.prop) handler.interrupted(to);
+        }),
+      );
     }
   }
 
