@@ -24,7 +24,7 @@ const { LeaseGrant, LeaseRevoke } = services["etcdserverpb.Lease"];
 const youngPeriods = 2;
 const periodDays = 100;
 const valueBytes = 50_000;
-const [fixedKeys, hotKeys, roundsPerPeriod] = [60, 40, 4];
+const [fixedKeys, hotKeys, roundsPerPeriod] = [20, 20, 4];
 
 /** What a measurement may reach, given its peak in the first N periods. The first match counts. */
 const allowances: readonly [RegExp, (young: number) => number][] = [
@@ -70,9 +70,9 @@ async function runRound(site: Site, client: LightClient, keys: readonly string[]
   await client.unary(RoleAdd, RoleAdd.request.create({ name: "large" }));
   const grant = RoleGrantPermission.request.create({
     name: "large",
-    perm: authpb.Permission.create({ key: randomBytes(70_000) }),
+    perm: authpb.Permission.create({ key: randomBytes(200_000) }),
   });
-  for (let n = 0; n < 4; n++) await client.unary(RoleGrantPermission, grant);
+  for (let n = 0; n < 3; n++) await client.unary(RoleGrantPermission, grant);
   await client.unary(RoleDelete, RoleDelete.request.create({ role: "large" }));
   const useOnce = async (): Promise<void> => {
     const login = Authenticate.request.create({ name: appUser.user, password: appUser.password });
@@ -95,7 +95,7 @@ test("no file, heap or tick grows with the number of events", async (t) => {
     settings: {
       ETCD_SNAPSHOT_COUNT: "50",
       ETCD_MAX_WALS: "1",
-      ETCD_DATA_CHECK_INTERVAL: "2s",
+      ETCD_DATA_CHECK_INTERVAL: "8s",
       ETCD_BACKEND_BATCH_INTERVAL: "2ms",
     },
   });
@@ -113,7 +113,7 @@ test("no file, heap or tick grows with the number of events", async (t) => {
   while (periods.length <= 10 * youngPeriods) {
     for (let round = 0; round < roundsPerPeriod; round++) await runRound(site, client, listKeys("hot", hotKeys));
     await moveLeader(site, site.members[periods.length % 3]!);
-    await (await site.addProxy(`guest${periods.length}`)).destroy();
+    await (await site.addProxy("guest")).destroy();
     site.advanceClock(periodDays);
     const isLasting = ({ validToDate }: { validToDate: Date }) =>
       validToDate.getTime() > site.nowMs + periodDays * dayMs;

@@ -429,16 +429,18 @@ export class LevelBackend implements Backend {
     this.#open = new Batch();
     this.#writing = { batch, bytes };
     try {
-      const operations = this.#checksums.prepare(batch, this.#level, this.#clock);
+      const prepared = this.#checksums.prepare(batch, this.#level, this.#clock);
       await this.#writeFiles(async () => {
-        await this.#writer.write({ segments, operations: segments.outlines.concat(await operations), bytes }, sync);
+        const operations = segments.outlines.concat(await prepared);
+        await this.#writer.write({ segments, operations, bytes }, sync);
+        this.#upkeep.noteBatch(operations);
         this.#checksums.written();
         this.#isUnsynced = !sync;
       });
     } finally {
       this.#writing = undefined;
     }
-    if (this.#upkeep.noteBatch(batch.bytes) && this.#state.kind === "open") {
+    if (this.#upkeep.mayRotate && this.#state.kind === "open") {
       await this.#writeFiles(() => this.#writer.retry({ bytes: 0, write: () => this.#upkeep.rotate() }));
     }
     if (segments.bytes === 0 || this.#hasAppended) return;

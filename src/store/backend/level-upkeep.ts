@@ -3,7 +3,7 @@ import { assert, errorMessage, type ReadOnlyDisk, SerialQueue } from "../../plat
 import { rootKey } from "./checksums.ts";
 import { isLog, isManifest } from "./database-files.ts";
 import type { DatabasesOptions, OpenDatabase } from "./databases.ts";
-import type { LevelSnapshot, StoredBounds } from "./level-port.ts";
+import type { LevelOperation, LevelSnapshot, StoredBounds } from "./level-port.ts";
 import { renewCurrent } from "./recovery/repair-database.ts";
 import { DamagedFileError } from "./recovery/verify-tables.ts";
 
@@ -73,10 +73,13 @@ export class LevelUpkeep {
     await (isLog(name) ? this.compact(noKeys) : betweenBatches(() => renewCurrent(disk, path)));
   }
 
-  /** Counts a batch that was written. @returns whether to call `rotate` before the next one */
-  noteBatch(bytes: number): boolean {
+  noteBatch(operations: readonly LevelOperation[]): void {
+    for (const one of operations) this.#writtenBytes += one.key.length + (one.type === "put" ? one.value.length : 0);
+  }
+
+  /** Whether to call `rotate` before the next batch. */
+  get mayRotate(): boolean {
     const { rotationBytes } = this.#deps.engine;
-    this.#writtenBytes += bytes;
     return rotationBytes !== undefined && this.#writtenBytes >= rotationBytes && this.#users.size === 0;
   }
 
