@@ -1,8 +1,10 @@
 // Fixed scenarios in the simulated world, for what random runs are too short or too small for.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { streamLimits } from "../../../src/proxy/core/limits.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { healthyLink } from "../world/network.ts";
 import { Accounts } from "./accounts.ts";
 import { CheckedStream } from "./checked-stream.ts";
 import { Members, memberUrls } from "./members.ts";
@@ -101,6 +103,15 @@ test("a quiet watch survives a compaction and a failover beside a watch from the
     await members.stop(members.machines[members.countWatchers().indexOf(2)]!);
     await write(3);
     assert.equal(stream.model.watchers.size, 2);
+  }));
+
+test("a write that a short partition loses on its way to the leader is served in time", () =>
+  simulate([], async ({ world, members: { network } }) => {
+    const routes = memberUrls.map((url) => new Route(world, "direct", [url]));
+    network.setConditions({ ...healthyLink, isCut: true });
+    world.loop.after(300, () => network.setConditions(healthyLink));
+    const writes = routes.map((route) => route.retry(() => route.library.put("k", "")));
+    await world.requireService("a write", Promise.all(writes));
   }));
 
 for (const extra of [0, 1]) {
