@@ -8,10 +8,12 @@ import { describeWrites, selectKeys } from "./entry-writes.ts";
 /** The buckets that can decide the effect of an entry on keys. */
 const decisiveBuckets = ["alarm", "auth", "authRoles", "authUsers", "cluster", "lease"] as const;
 
-interface AffectedKeys {
+export interface AffectedKeys {
+  /** The number of entries before the first such entry. */
+  readonly exactLength: number;
   /** The keys that such entries may have written or deleted, in any branch. */
   readonly affected: ReadonlySet<Key>;
-  /** Those among them that may never have existed, because only a doubtful branch creates them. */
+  /** Those among them that a doubtful branch writes, and that no record or unconditional put shows to exist. */
   readonly unproven: ReadonlySet<Key>;
 }
 
@@ -28,6 +30,7 @@ export function findAffectedKeys({ database, survey, entries, contiguousLength }
     if (state !== "verified") damaged.add(key);
   }
   let hasDiverged = survey.gaps.length > 0 || decisiveBuckets.some((name) => database.inexact.has(name));
+  let exactLength = entries.length;
   for (const [at, entry] of entries.entries()) {
     const { puts, deletes, ranges, compares, revoked } = describeWrites(entry);
     const valueReads = [
@@ -48,8 +51,9 @@ export function findAffectedKeys({ database, survey, entries, contiguousLength }
       if (hasDiverged && compares.some((one) => !one.key.equals(key) || one.rangeEnd.length > 0)) doubted.add(name);
     }
     if (!hasDiverged) continue;
+    exactLength = Math.min(exactLength, at);
     for (const key of [...puts, ...deletes].flatMap((range) => selectKeys(known, range))) affected.add(key);
     for (const key of leased.get(revoked ?? 0n) ?? []) affected.add(key);
   }
-  return { affected, unproven: doubted.difference(proven) };
+  return { exactLength, affected, unproven: doubted.difference(proven) };
 }

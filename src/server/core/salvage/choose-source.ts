@@ -48,8 +48,8 @@ export async function chooseSource(location: SalvageLocation): Promise<SalvageSo
     if (database === emptyDatabase && latest!.position.index > 0 && other.entries.some(writesV2Key)) break;
     if (isLossless(other) && findEnd(other) >= Math.max(1, findEnd(source))) return { ...other, revision };
     // Without a backend, the entries up to the first gap still have the effect that they had in the cluster.
-    if (database === emptyDatabase && latest!.position.index + whole.newest.size === 0)
-      source = { ...other, database: { ...database, damage: latest!.damage } };
+    if (database === emptyDatabase && latest!.position.index + whole.newest.size === 0 && other.entries.length > 0)
+      source = { ...other, database: { ...database, damage: [`${dirs.store} has no usable data`] } };
   }
   const { entries: later = [], tailLength = 0 } = remains ?? {};
   const tail = later.slice(later.length - tailLength);
