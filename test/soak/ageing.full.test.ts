@@ -35,6 +35,8 @@ const allowances: readonly [RegExp, (young: number) => number][] = [
   [/wal\//, (bytes) => bytes + 65e6],
   // LevelDB merges its tables a few at a time.
   [/N\.(ldb|log)$/, (bytes) => bytes + (2 << 20)],
+  // It is empty until the first rotation, which is due at 16 KiB here.
+  [/LOG\.old/, () => 49_152],
   [/MANIFEST/, (bytes) => 2 * bytes + 4_096],
   [/./, (bytes) => 2 * bytes + 16_384],
 ];
@@ -46,9 +48,12 @@ function measureFiles(host: Host): [string, number][] {
     const stats = statSync(host.at(path), { throwIfNoEntry: false });
     const kind = `${host.name} ${path.replace(/[0-9a-f]{16}|\d+/g, "N")}`;
     // The CA drops expired records only after a week on the monotonic clock, which renewal.test.ts covers.
-    const { expired = [] } = path.endsWith("/authority.json") ? JSON.parse(readFileSync(host.at(path), "utf8")) : {};
+    const { expired } = path.endsWith("/authority.json") ? JSON.parse(readFileSync(host.at(path), "utf8")) : {};
     if (stats?.isFile())
-      sizes.set(kind, (sizes.get(kind) ?? 0) + stats.size - JSON.stringify({ expired }, null, 2).length);
+      sizes.set(
+        kind,
+        (sizes.get(kind) ?? 0) + stats.size - (expired ? JSON.stringify({ expired }, null, 2).length : 0),
+      );
   }
   return [...sizes];
 }
