@@ -98,6 +98,8 @@ export class LogWriter {
     const spare = await this.#pipeline.take();
     try {
       await full.truncate(this.#durable.offset);
+      // A salvage takes preallocated zeros as proof that no later segment is missing.
+      if (this.#durable.offset < this.#options.segmentBytes) await full.sync();
       await writeDurable(spare.file, bytes, 0);
       await disk.rename(spare.path, batch.start.segment.path);
     } catch (error) {
