@@ -93,7 +93,7 @@ function subject({ file, setting = "--cert-file" }: Expiry): string {
 
 function adviseRenewal({ setting, holder, isCa }: Expiry): string {
   if (holder === undefined && isCa)
-    return "replace the CA: run etcdctl certs rotate-ca on a member, unless the CA is elsewhere";
+    return "renew it: run etcdctl certs rotate-ca on a member, or replace the file if the CA is elsewhere";
   if (holder === undefined) return "renew it";
   const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${shellQuote(holder)}`;
   return `renew it: run etcdctl certs ${command} on its machine, or replace the file if the CA is elsewhere`;

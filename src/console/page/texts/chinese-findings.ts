@@ -30,7 +30,8 @@ function certificate({ file, setting = "--cert-file" }: DoctorParams["certificat
 }
 
 function adviseRenewal({ setting, holder, isCa }: DoctorParams["certificate-valid"]): string {
-  if (holder === undefined && isCa) return "请更换 CA：在任一成员上运行 etcdctl certs rotate-ca，除非 CA 在别处";
+  if (holder === undefined && isCa)
+    return "请更新证书：在任一成员上运行 etcdctl certs rotate-ca；如果 CA 在别处，请替换该文件";
   if (holder === undefined) return "请更新证书";
   const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${holder}`;
   return `请更新证书：在其机器上运行 etcdctl certs ${command}；如果 CA 在别处，请替换该文件`;
