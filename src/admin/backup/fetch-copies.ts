@@ -39,7 +39,10 @@ interface Fetch extends FetchOptions {
   readonly fetched: Fetched;
 }
 
-/** Lists the copies from the newest backup back to the target, with all pieces of the changes that lead to it. */
+/**
+ * Lists the copies from the newest backup back to the target, with all pieces of the changes that lead to it. The
+ * directory must exist.
+ */
 export async function listForRestore(
   target: RestoreTarget,
   { store, directory }: Pick<FetchOptions, "store" | "directory">,

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { prepareBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
 import { Copier } from "../../../src/admin/backup/copier.ts";
 import { type CopySettings, openCopyStore } from "../../../src/admin/backup/copies.ts";
 import { fetchForRestore, listForRestore } from "../../../src/admin/backup/fetch-copies.ts";
@@ -31,7 +32,7 @@ async function credentialsFile(t: TestContext): Promise<string> {
 }
 
 async function fetchLatest(directory: string, settings: CopySettings): Promise<readonly string[]> {
-  const store = await openCopyStore(settings);
+  const store = await openCopyStore(settings, await prepareBackupDirectory(directory));
   return (
     await fetchForRestore(
       { kind: "latest" },
