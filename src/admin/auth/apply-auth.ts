@@ -1,6 +1,7 @@
 // etcdctl auth apply: gives the listed roles and users exactly what a file says, and enables authentication. Roles and
 // users that the file does not list are not changed.
 
+import { randomUUID } from "node:crypto";
 import { ClientError } from "../../client/light/index.ts";
 import { etcdErrors } from "../../platform/base/index.ts";
 import { authpb, type MethodDescriptor, etcdserverpb as pb, services } from "../../wire/protobuf/index.ts";
@@ -10,10 +11,17 @@ import { type AuthFile, hasRange, type WantedUser } from "./auth-file.ts";
 
 const auth = services["etcdserverpb.Auth"];
 
+/** A temporary administrator, who can disable authentication again if the operator cannot log in. */
+const rescueUser = "auth-apply-rescue";
+
+type Login = { readonly user: string; readonly password: string };
+
 type Call = <Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) => Promise<Response>;
 
 interface ApplyOptions {
   readonly call: Call;
+  /** Calls on a new connection: with this login, or else with the command's own credentials. */
+  callAs(login?: Login): Call;
   /** The user whose password the calls use, if any. */
   readonly ownUser: string | undefined;
   readonly hasClientCertificate: boolean;
@@ -34,7 +42,7 @@ export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<T
   const { users } = await call(auth.UserList, pb.AuthUserListRequest.create());
   const context = { ...options, isEnabled, roles, users };
   checkFile(file, context);
-  const steps: Step[] = [];
+  const steps: Step[] = users.includes(rescueUser) ? [deleteStep(call, rescueUser)] : [];
   for (const [name, wanted] of file.roles) {
     if (wanted !== "absent") steps.push(...(await planRole(context, { name, wanted })));
   }
@@ -48,10 +56,47 @@ export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<T
     steps.push(step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role }))));
   }
   steps.push(...ownSteps);
-  // The Ansible role takes a backup if it finds this text.
-  if (!isEnabled) steps.push(step("enable authentication", () => call(auth.AuthEnable, pb.AuthEnableRequest.create())));
+  // Without changes, the queries above have shown that the caller is an administrator.
+  if (!isEnabled || steps.length > 0) steps.push(...planLogin(context, findAdminLogin(file)));
   const title = steps.length > 0 ? "Change users and roles" : "authentication is enabled, with these users and roles";
   return { title, notes: [], steps };
+}
+
+/** Enables authentication if necessary, and checks that the cluster can still be administered. */
+function planLogin({ call, callAs, isEnabled }: Context, login: Login | undefined): Step[] {
+  const check = step(
+    `log in as an administrator, with ${login ? `the password of ${login.user}` : "this command's credentials"}`,
+    () => callAs(login)(auth.UserList, pb.AuthUserListRequest.create()),
+  );
+  if (isEnabled) return [check];
+  // The Ansible role takes a backup if it finds this text.
+  const enable = step("enable authentication", () => call(auth.AuthEnable, pb.AuthEnableRequest.create()));
+  if (login !== undefined) return [enable, check];
+  const [user, password] = [rescueUser, randomUUID()];
+  const add = step(`add the temporary administrator ${user}`, async () => {
+    await call(auth.UserAdd, pb.AuthUserAddRequest.create({ name: user, password }));
+    await call(auth.UserGrantRole, pb.AuthUserGrantRoleRequest.create({ user, role: "root" }));
+  });
+  const undo: Step["undo"] = async (reporter) => {
+    await callAs({ user, password })(auth.AuthDisable, pb.AuthDisableRequest.create());
+    await deleteStep(call, user).run(reporter);
+    return "authentication is disabled; give users.root a password in the file";
+  };
+  return [{ ...add, undo }, enable, check, deleteStep(callAs(), user)];
+}
+
+function isAdmin(name: string, user: WantedUser | "absent"): user is WantedUser {
+  return user !== "absent" && (name === "root" || user.roles.includes("root"));
+}
+
+function findAdminLogin({ users }: AuthFile): Login | undefined {
+  return [...users].flatMap(([user, one]) =>
+    isAdmin(user, one) && one.password ? { user, password: one.password } : [],
+  )[0];
+}
+
+function deleteStep(call: Call, name: string): Step {
+  return step(`delete the user ${name}`, () => call(auth.UserDelete, pb.AuthUserDeleteRequest.create({ name })));
 }
 
 function step(text: string, run: () => Promise<unknown>): Step {
@@ -59,18 +104,22 @@ function step(text: string, run: () => Promise<unknown>): Step {
 }
 
 /** @throws {AdminError} for a file that would fail halfway, or lock the operator out */
-function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, roles, users }: Context): void {
+function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, ownUser, roles }: Context): void {
   const willExist = (role: string): boolean =>
     role === "root" || (file.roles.has(role) ? file.roles.get(role) !== "absent" : roles.includes(role));
   for (const [name, user] of file.users) {
     const missing = user === "absent" ? undefined : user.roles.find((role) => !willExist(role));
     if (missing !== undefined) throw invalidArgument(`users.${name} has the role ${missing}, which does not exist`);
   }
-  const root = file.users.get("root");
-  if (isEnabled) return;
-  if (typeof root !== "object") throw invalidArgument("the file must list the user root to enable authentication");
-  if (root.password === undefined && !users.includes("root") && !hasClientCertificate) {
-    throw invalidArgument("users.root needs a password, since this connection has no client certificate");
+  if (!isEnabled && typeof file.users.get("root") !== "object") {
+    throw invalidArgument("the file must list the user root to enable authentication");
+  }
+  if (findAdminLogin(file) !== undefined) return;
+  if ([...file.users].some(([name, user]) => name === ownUser && !isAdmin(name, user))) {
+    throw invalidArgument(`${ownUser} would be no administrator: run this as another one, or list one with a password`);
+  }
+  if (!isEnabled && ownUser === undefined && !hasClientCertificate) {
+    throw invalidArgument("users.root needs a password, since this connection has no client certificate and no --user");
   }
 }
 
@@ -110,19 +159,22 @@ async function planUser(
   { name, wanted, file }: { readonly name: string; readonly wanted: WantedUser | "absent"; readonly file: AuthFile },
 ): Promise<Step[]> {
   const { call } = context;
-  const exists = context.users.includes(name);
-  if (wanted === "absent") {
-    const request = pb.AuthUserDeleteRequest.create({ name });
-    return exists ? [step(`delete the user ${name}`, () => call(auth.UserDelete, request))] : [];
-  }
+  const deletion = context.users.includes(name) ? [deleteStep(call, name)] : [];
+  if (wanted === "absent") return deletion;
   const { password = "" } = wanted;
+  // A user who was created without a password ignores a new one, and only a login reveals that. While authentication
+  // is disabled there is no login, so the user is created anew.
+  const exists = deletion.length > 0 && (context.isEnabled || password === "");
   const roles = [...new Set([...wanted.roles, ...(name === "root" ? ["root"] : [])])];
   const present = exists ? (await call(auth.UserGet, pb.AuthUserGetRequest.create({ name }))).roles : [];
   const steps: Step[] = [];
   if (!exists) {
     const options = authpb.UserAddOptions.create({ noPassword: password === "" });
     const request = pb.AuthUserAddRequest.create({ name, password, options });
-    steps.push(step(`add the user ${name}`, () => call(auth.UserAdd, request)));
+    steps.push(
+      ...deletion,
+      step(`add the user ${name}`, () => call(auth.UserAdd, request)),
+    );
   }
   for (const role of roles.filter((one) => !present.includes(one))) {
     const request = pb.AuthUserGrantRoleRequest.create({ user: name, role });
@@ -144,8 +196,7 @@ async function planUser(
  * Checks a password by logging in, which works only while authentication is enabled. The check is needed because
  * setting a password, even the same one, invalidates the user's tokens.
  */
-async function hasPassword({ call, isEnabled }: Context, login: { name: string; password: string }): Promise<boolean> {
-  if (!isEnabled) return false;
+async function hasPassword({ call }: Context, login: { name: string; password: string }): Promise<boolean> {
   try {
     await call(auth.Authenticate, pb.AuthenticateRequest.create(login));
     return true;

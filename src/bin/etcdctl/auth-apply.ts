@@ -1,7 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { planAuth } from "../../admin/auth/apply-auth.ts";
 import { parseAuthFile } from "../../admin/auth/auth-file.ts";
+import { withAuthenticated } from "../../admin/connection.ts";
 import { ioFailure } from "../../admin/error.ts";
+import { LightClient } from "../../client/light/index.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { decodeFileText } from "../../platform/config/index.ts";
 import { withConnection } from "./connection.ts";
@@ -15,9 +17,15 @@ export async function applyAuth(invocation: CliInvocation): Promise<void> {
     throw ioFailure(`cannot read ${path}: ${message}`);
   });
   const file = parseAuthFile(decodeFileText(bytes).text);
-  await withConnection(invocation, async ({ caller, options, clientOptions: { credentials } }) => {
+  await withConnection(invocation, async ({ caller, options, clientOptions }) => {
+    const { credentials } = clientOptions;
     const task = await planAuth(file, {
       call: (method, request) => caller.unary(method, request, options),
+      callAs: (login) => (method, request) => {
+        const connect = { options, clientOptions: { ...clientOptions, credentials: login ?? credentials } };
+        const open = () => new LightClient(connect.clientOptions);
+        return withAuthenticated(connect, open, (client) => client.unary(method, request, options));
+      },
       ownUser: credentials !== undefined && "user" in credentials ? credentials.user : undefined,
       hasClientCertificate: flags.text("cert") !== "",
     });
