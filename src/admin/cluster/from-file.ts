@@ -15,7 +15,7 @@ import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
 import { type CheckOptions, checkStartable } from "../settings/check-startable.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
-import { editSettings } from "../settings/machine-config.ts";
+import { editAddresses } from "./edit-addresses.ts";
 import { finishSetup } from "./finish-setup.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import {
@@ -127,10 +127,10 @@ async function queryCluster(
 }
 
 async function addressStep(options: SetupOptions & CheckOptions, addresses: ConfValues): Promise<Step> {
-  const config = await editSettings(options.settingsFile, addresses);
+  const { config, listeners } = await editAddresses(options.settingsFile, addresses);
   await checkStartable(config, options);
   return {
-    text: `write the addresses to ${config.path}`,
+    text: `write the addresses to ${config.path}${listeners}`,
     run: () => config.write().then(() => undefined),
     async undo() {
       const restored = await config.revert();

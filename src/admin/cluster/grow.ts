@@ -8,9 +8,9 @@ import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
-import { editSettings } from "../settings/machine-config.ts";
 import { addLearnerStep, addMemberStep, recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
 import { addressSettings, findLocalMember, type LocalMember, parsePort } from "./local-member.ts";
 import { filesStep, pathOf, toNewMember } from "./machine-files.ts";
@@ -198,9 +198,9 @@ async function ownSettingsStep(
   access: ClusterAccess,
   { grown, own: { member } }: LocalGrowth,
 ): Promise<Step> {
-  const config = await editSettings(file, ownSettings(grown, member, file));
+  const { config, listeners } = await editAddresses(file, ownSettings(grown, member, file));
   return {
-    text: `write the new member list to ${config.path}, the settings of ${member.name}`,
+    text: `write the new member list to ${config.path}, the settings of ${member.name}${listeners}`,
     async run() {
       await config.write();
       return undefined;

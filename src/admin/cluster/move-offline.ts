@@ -15,7 +15,7 @@ import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { getPeerTls, localPeerUrls, type PeerTls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
-import { editSettings } from "../settings/machine-config.ts";
+import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, startLocalMember } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
@@ -139,10 +139,11 @@ export async function offlineMoveSteps(
 ): Promise<Step[]> {
   const { settingsFile, waitMs } = options;
   const plan = toJoinPlan(file, settingsFile);
-  const config = await editSettings(settingsFile, addressSettings(plan, file.movedCluster!));
+  const addresses = addressSettings(plan, file.movedCluster!);
+  const { config, listeners } = await editAddresses(settingsFile, addresses, { isOffline: true });
   return [
     {
-      text: `write the addresses to ${config.path}`,
+      text: `write the addresses to ${config.path}${listeners}`,
       async run() {
         const { dataDir } = await readMemberSettings(settingsFile);
         // This file is written first. With only its settings changed, the member would dial the old peer addresses.

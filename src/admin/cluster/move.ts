@@ -4,9 +4,9 @@ import { includesUrl, isSameUrlList } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { checkStartable } from "../settings/check-startable.ts";
-import { editSettings } from "../settings/machine-config.ts";
 import { recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import { editAddresses } from "./edit-addresses.ts";
 import { toJoinPlan } from "./join-file.ts";
 import { addressSettings, findLocalMember, type LocalMember } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
@@ -66,11 +66,11 @@ async function moveStep(context: Context, { clientUrl, file, member, to }: Move<
   const isThere = includesUrl(member.clientUrls, clientUrl);
   const isLocal = own?.member.id === member.id && !isThere;
   const addresses = addressSettings(toJoinPlan(file, settingsFile), file.movedCluster!);
-  const config = isLocal ? await editSettings(settingsFile, addresses) : undefined;
+  const { config, listeners } = isLocal ? await editAddresses(settingsFile, addresses) : {};
   if (config !== undefined) await checkStartable(config, { env: options.env, writesCertificates: true });
   let isRecorded = false;
   return {
-    text: `move ${member.shown} to ${file.address}${config ? `: write ${config.path} and restart` : ""}`,
+    text: `move ${member.shown} to ${file.address}${config ? `: write ${config.path} and restart${listeners}` : ""}`,
     async run(reporter) {
       await access.waitUntilHealthy(timeoutMs);
       if (config !== undefined) {
