@@ -1,26 +1,31 @@
 // The settings file on disk: replaced atomically, and never silently if it was edited.
 
-import { link, stat } from "node:fs/promises";
+import type { Stats } from "node:fs";
+import { link, lstat, readFile, realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errorMessage } from "../../platform/base/index.ts";
+import { errorMessage, redactCredentials } from "../../platform/base/index.ts";
+import { redactValue, settingByVariable } from "../../platform/config/index.ts";
 import {
+  actAs,
   type FileOptions,
   hostDisk,
+  isRoot,
   makeDurableDirectory,
   makeNamesDurable,
   replaceFile,
   resolveAccount,
+  resolveTrusted,
   writeNewFile,
 } from "../../platform/host/index.ts";
 import { type AdminError, ioFailure } from "../error.ts";
-import { type ConfValues, editConf } from "./edit-conf.ts";
+import { type ConfValues, editConf, parseConf } from "./edit-conf.ts";
 import { shippedConf } from "./shipped-conf.ts";
 
-/** Only the owner and the group can read the file, because it may contain secrets. */
+/** Only the owner and the group can read a new file, because it may contain secrets. */
 const confMode = 0o640;
 
 /**
- * Replaces the file durably.
+ * Replaces the file, or the target of a symbolic link, durably.
  * @param keepsOldAt - The time for the name of a copy of the old file; undefined for no copy.
  * @returns the path of the copy
  * @throws {AdminError}
@@ -32,9 +37,20 @@ export async function writeConf(
 ): Promise<string | undefined> {
   try {
     await makeDurableDirectory(dirname(path));
-    const copy = keepsOldAt && (await keepCopy(path, keepsOldAt));
-    await replaceFile(path, text, { mode: confMode, owner: await ownerFor(path) });
-    return copy;
+    const name = await lstat(path).catch(() => undefined);
+    const { entries, target } = isRoot() ? await resolveTrusted(path) : {};
+    const real = name?.isSymbolicLink() ? (isRoot() ? target?.path : await realpath(path)) : path;
+    const old = name && (target?.stats ?? (await stat(path)));
+    if (real === undefined || old?.isFile() === false) throw new Error("it is not a regular file");
+    const options = await chooseAccess(real, { old, text });
+    // An account that has placed a link could redirect the path after the check, so the write gets only its rights.
+    const isForeign = entries?.some(({ stats }) => stats.isSymbolicLink() && stats.uid !== 0 && stats.uid === old?.uid);
+    const account = old && isForeign ? { name: String(old.uid), uid: old.uid, gids: [old.gid] } : undefined;
+    return await actAs(account, async () => {
+      const copy = keepsOldAt && (await keepCopy(real, keepsOldAt));
+      await replaceFile(real, text, options);
+      return copy;
+    });
   } catch (error) {
     throw failure("cannot write", path, error);
   }
@@ -58,14 +74,21 @@ async function keepCopy(path: string, now: Date): Promise<string> {
   }
 }
 
-/** A file written by root gets the owner of the old one, or the directory's group. */
-async function ownerFor(target: string): Promise<FileOptions["owner"]> {
-  if (process.getuid!() !== 0) return undefined;
-  const old = await stat(target).catch(() => undefined);
+/** An existing file keeps its mode, owner and group, unless that would publish a new secret. */
+async function chooseAccess(
+  path: string,
+  { old, text }: { old: Stats | undefined; text: Buffer },
+): Promise<FileOptions> {
+  if (!old) return { mode: confMode, owner: isRoot() ? { uid: 0, gid: (await stat(dirname(path))).gid } : undefined };
+  const before = parseConf(await readFile(path));
+  const addsSecret = [...parseConf(text)].some(([variable, value]) => {
+    const name = settingByVariable.get(variable)?.name;
+    return value !== before.get(variable) && value !== (name ? redactValue(name, value) : redactCredentials(value));
+  });
+  if (!addsSecret || (old.mode & 0o004) === 0) return { mode: old.mode & 0o777, owner: old };
   // The backup services read the file too. They must keep that right if they had it only as everyone did.
-  const wasPublic = old?.gid === 0 && (old.mode & 0o004) !== 0;
-  if (wasPublic) return { uid: old.uid, gid: (await resolveAccount({ isService: true })).gids[0]! };
-  return old ?? { uid: 0, gid: (await stat(dirname(target))).gid };
+  const gid = isRoot() && old.gid === 0 ? (await resolveAccount({ isService: true })).gids[0]! : old.gid;
+  return { mode: confMode, owner: { uid: old.uid, gid } };
 }
 
 /**

@@ -27,3 +27,17 @@ test("any value is read back as it was written", () => {
     });
   }
 });
+
+test("every line keeps its line end, in any mixture", () => {
+  const ends = ["\n", "\r\n", "\r"];
+  for (const [a, b] of ends.flatMap((one) => ends.map((other) => [one, other]))) {
+    const edited = edit(`A=1${a}B=2${b}#C=3${a}D="4${b}5"${a}E=6${b}${b}`, { B: "x", C: "y", D: "", F: "z" });
+    assert.equal(edited, `A=1${a}B=x${b}C=y${a}#D="4${b}#5"${a}E=6${b}${b}F=z${a}`);
+  }
+});
+
+test("an edit that would end up inside another value is refused", () => {
+  for (const text of ['A="open\n', "A=1\\\n", 'A="1\n#B=2\n"\n']) {
+    assert.throws(() => edit(text, { B: "x" }), /cannot change B without affecting other settings/);
+  }
+});

@@ -56,9 +56,11 @@ class Scanner {
   };
 
   scan(text: string): void {
+    let previous = "";
     for (const char of text) {
       this.#state = this.#steps[this.#state](char);
-      if (char === "\n") this.#line++;
+      if (char === "\r" || (char === "\n" && previous !== "\r")) this.#line++;
+      previous = char;
     }
     const { quoted, unfinished } = describeEndState(this.#state);
     if (unfinished) this.#finish({ closed: !quoted });
