@@ -38,6 +38,12 @@ export async function promptLine(io: CliIo, { text, fallback, check }: Prompt): 
   }
 }
 
+/** Accepts y, yes, n and no, in any case. @throws {CliError} at the end of the input */
+export async function promptYesNo(io: CliIo, prompt: Omit<Prompt, "check">): Promise<boolean> {
+  const check = (response: string): void => oneOf("yes", "no", "y", "n")(response.toLowerCase());
+  return /^y/i.test(await promptLine(io, { ...prompt, text: `${prompt.text} yes or no`, check }));
+}
+
 export function oneOf(...words: readonly string[]): (response: string) => void {
   return (response) => {
     if (!words.includes(response)) throw badArguments(`expected one of ${words.join(", ")}`);

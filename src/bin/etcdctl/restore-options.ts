@@ -4,7 +4,7 @@ import { formatTime } from "../../admin/backup/revision-at-time.ts";
 import type { BackupLookup } from "../../admin/restore/find-point.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { formatZonedTime, parseTime, type ZonedTime } from "./parse-time.ts";
-import { oneOf, promptLine } from "./prompt.ts";
+import { promptYesNo } from "./prompt.ts";
 
 export function readBackupLookup({ flags, io }: CliInvocation): BackupLookup {
   return {
@@ -24,8 +24,7 @@ export async function confirm({ flags, io }: CliInvocation, question: string): P
   if (!io.stdin.isTerminal) {
     throw badArguments("--yes is required without a terminal; --dry-run shows what would change");
   }
-  const response = await promptLine(io, { text: `${question} yes or no`, check: oneOf("yes", "no") });
-  if (response === "no") throw new CliError(exitCodes.error, "nothing was changed");
+  if (!(await promptYesNo(io, { text: question }))) throw new CliError(exitCodes.error, "nothing was changed");
 }
 
 type GivenTarget = Extract<RestoreTarget, { kind: "revision" }> | ({ readonly kind: "time" } & ZonedTime);

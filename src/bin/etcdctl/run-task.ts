@@ -11,7 +11,7 @@ import {
   openOutcome,
   QuietExit,
 } from "../../platform/cli/index.ts";
-import { oneOf, promptLine } from "./prompt.ts";
+import { promptYesNo } from "./prompt.ts";
 
 export function readTaskOptions({ flags, io }: CliInvocation): TaskOptions {
   return { waitMs: flags.durationMs("wait"), env: io.env, now: () => io.date() };
@@ -37,8 +37,7 @@ async function confirm(io: CliIo, reporter: Reporter): Promise<void> {
   if (!io.stdin.isTerminal) {
     throw badArguments("without a terminal --yes is needed to continue, or --dry-run to show the plan only");
   }
-  const response = await promptLine(io, { text: "Continue? yes or no", check: oneOf("yes", "no") });
-  if (response === "yes") return;
+  if (await promptYesNo(io, { text: "Continue?" })) return;
   reporter.info("Nothing was changed");
   throw new QuietExit(exitCodes.error);
 }

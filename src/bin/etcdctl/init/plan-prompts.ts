@@ -2,14 +2,13 @@
 
 import { checkAddress, checkMemberName, parseHosts } from "../../../admin/init/validate.ts";
 import type { CliIo, FlagValues } from "../../../platform/cli/index.ts";
-import { oneOf, type Prompt, promptLine } from "../prompt.ts";
+import { oneOf, type Prompt, promptLine, promptYesNo } from "../prompt.ts";
 
 /** @throws {CliError} */
 export async function promptForPlan(io: CliIo, flags: FlagValues): Promise<void> {
   if (!flags.isGiven("tls")) {
-    const text = "Encrypt connections and accept only clients and members with a certificate (TLS)? yes or no";
-    const response = await promptLine(io, { text, fallback: "yes", check: oneOf("yes", "no") });
-    flags.set("tls", String(response === "yes"));
+    const text = "Encrypt connections and accept only clients and members with a certificate (TLS)?";
+    flags.set("tls", String(await promptYesNo(io, { text, fallback: "yes" })));
   }
   const kind = await promptLine(io, {
     text: "What do you want to set up? 1: a single member, 2: a new cluster, 3: a member of a running cluster",
@@ -74,9 +73,8 @@ async function promptForJoin(io: CliIo, flags: FlagValues): Promise<void> {
     check: (response) => checkAddress("the address", response),
   });
   if (flags.isGiven("add")) return;
-  const text = "Add it to the cluster now (member add)? yes or no";
-  const response = await promptLine(io, { text, fallback: "yes", check: oneOf("yes", "no") });
-  flags.set("add", String(response === "yes"));
+  const text = "Add it to the cluster now (member add)?";
+  flags.set("add", String(await promptYesNo(io, { text, fallback: "yes" })));
 }
 
 const nameQuestion: Prompt = {

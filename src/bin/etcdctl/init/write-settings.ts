@@ -25,7 +25,7 @@ import {
 } from "../../../platform/cli/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
 import { prepare } from "../connection.ts";
-import { oneOf, promptLine } from "../prompt.ts";
+import { promptYesNo } from "../prompt.ts";
 import { readConnectOptions, useMemberCertificate } from "./connect.ts";
 import { isPlanned, readPlan } from "./plan-flags.ts";
 import { promptForPlan } from "./plan-prompts.ts";
@@ -154,8 +154,8 @@ function formatNext(steps: readonly string[]): string[] {
 async function checkMayReplace({ flags, io }: CliInvocation, { isInteractive }: Setup): Promise<void> {
   if (flags.bool("force")) return;
   const edited = `${flags.text("file")} has been changed since it was installed`;
-  const text = `${edited}. Replace it, keeping the old one? yes or no`;
-  if (isInteractive && (await promptLine(io, { text, check: oneOf("yes", "no") })) === "yes") return;
+  const text = `${edited}. Replace it, keeping the old one?`;
+  if (isInteractive && (await promptYesNo(io, { text }))) return;
   const advice = "--force replaces it and keeps a copy, --file writes another file, and --file - prints the settings";
   throw new CliError(exitCodes.error, `${edited}, and is left as it is: ${advice}`);
 }
