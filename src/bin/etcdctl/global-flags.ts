@@ -25,11 +25,13 @@ export const globalFlags: readonly Flag[] = [
   {
     name: "max-request-bytes",
     kind: "int",
+    isSize: true,
     help: "client-side request send limit in bytes (if 0, it defaults to 2.0 MiB (2 * 1024 * 1024).)",
   },
   {
     name: "max-recv-bytes",
     kind: "int",
+    isSize: true,
     help: 'client-side response receive limit in bytes (if 0, it defaults to "math.MaxInt32")',
   },
   {

@@ -95,6 +95,7 @@ export const restore: Command = {
     {
       name: "initial-memory-map-size",
       kind: "uint",
+      isSize: true,
       initial: "10737418240",
       help: "Accepted for compatibility; has no effect",
     },

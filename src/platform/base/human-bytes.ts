@@ -15,3 +15,11 @@ function halfToEven(value: number): number {
   if (value - floor !== 0.5) return Math.round(value);
   return floor % 2 === 0 ? floor : floor + 1;
 }
+
+export const sizeSyntax = "a whole number of bytes, or of KiB, MiB, GiB or TiB, such as 8GiB";
+
+/** Converts a size such as `8GiB` to its bytes in decimal. Any other text is returned as it is. */
+export function expandSize(text: string): string {
+  const match = /^(\d{1,20}) ?([KMGT])iB$/.exec(text);
+  return match === null ? text : String(BigInt(match[1]!) * 1024n ** BigInt("KMGT".indexOf(match[2]!) + 1));
+}

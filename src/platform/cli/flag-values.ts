@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert, expandSize, sizeSyntax } from "../base/index.ts";
 import { badArguments } from "./cli-error.ts";
 import { type Flag, type FlagValue, initialValue, parseFlagValue } from "./flag.ts";
 
@@ -25,7 +25,9 @@ export class FlagValues {
    */
   set(name: string, text: string): void {
     const flag = this.#flag(name);
-    const value = parseFlagValue(flag.kind, text);
+    const plain = flag.isSize ? expandSize(text) : text;
+    if (flag.isSize && /^[\d.]+ ?[kmgt]/i.test(plain)) throw new Error(`expected ${sizeSyntax}`);
+    const value = parseFlagValue(flag.kind, plain);
     const earlier = this.#given.get(name);
     const isMore = flag.kind === "strings" && earlier !== undefined;
     this.#given.set(name, isMore ? [...(earlier as readonly string[]), ...(value as readonly string[])] : value);

@@ -17,6 +17,8 @@ export interface Flag {
   readonly help: string;
   /** Values that completion offers. */
   readonly choices?: readonly string[];
+  /** The integer is a number of bytes, and may have a unit. */
+  readonly isSize?: boolean;
   /** The flag must be given. */
   readonly required?: boolean;
   /** Accepted, but not shown in help. */

@@ -49,12 +49,14 @@ const clusterFlags: readonly Flag[] = [
   {
     name: "max-send-bytes",
     kind: "int",
+    isSize: true,
     initial: "1572864",
     help: "maximum size in bytes of a request to the cluster",
   },
   {
     name: "max-recv-bytes",
     kind: "int",
+    isSize: true,
     initial: "2147483647",
     help: "maximum size in bytes of a response from the cluster",
   },
@@ -101,6 +103,7 @@ const listenerFlags: readonly Flag[] = [
   {
     name: "client-memory-bytes",
     kind: "uint",
+    isSize: true,
     help: "memory for the connections, requests and responses of all clients; 0 derives it from the memory limit",
   },
   {

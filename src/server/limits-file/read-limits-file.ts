@@ -12,13 +12,12 @@
 //
 // A user without a limit of its own has the default. `none` means no limit.
 import { isAlias, isMap, isScalar, LineCounter, type Pair, parseDocument, type Scalar, type YAMLMap } from "yaml";
+import { expandSize } from "../../platform/base/index.ts";
 import { replacementCharacter } from "../../platform/config/index.ts";
 import type { Limits, LimitsTable, PrefixLimits } from "../api/index.ts";
 
 /** The maximum number of prefixes with limits, across all users. The member has to track the size of each. */
 const prefixesMax = 1_000;
-
-const unitBytes: Readonly<Record<string, number>> = { "": 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
 
 const noLimits: Limits = {
   requestsPerSecond: undefined,
@@ -32,7 +31,7 @@ type Fields<Found> = Readonly<Record<string, (reader: Reader, pair: Pair, found:
 
 const count = (reader: Reader, pair: Pair) => reader.number(pair, { unit: /^$/, expected: "a number" });
 const bytes = (reader: Reader, pair: Pair) =>
-  reader.number(pair, { unit: /^(?:[KMG]iB)?$/, expected: "a number of bytes such as 64MiB" });
+  reader.number(pair, { unit: /^(?:[KMGT]iB)?$/, expected: "a number of bytes such as 64MiB" });
 
 const prefixFields: Fields<PrefixLimits> = {
   keys: (reader, pair, found) => ({ ...found, keys: count(reader, pair) }),
@@ -142,7 +141,7 @@ class Reader {
     const given = isScalar(pair.value) ? String(pair.value.source ?? pair.value.value) : "";
     if (given === "none") return undefined;
     const [, digits = "", suffix = ""] = /^(\d+) ?([A-Za-z]*)$/.exec(given) ?? [];
-    const value = Number(digits) * (unitBytes[suffix] ?? Number.NaN);
+    const value = Number(expandSize(given));
     if (digits !== "" && unit.test(suffix) && value >= 1 && Number.isSafeInteger(value)) {
       return value;
     }

@@ -1,7 +1,7 @@
 import { checkForm } from "../values/check-form.ts";
 import { durationMs } from "../values/duration.ts";
 import { urlList, urlListOrEmpty } from "../values/etcd-url.ts";
-import { int, milliseconds, uint } from "../values/numbers.ts";
+import { int, milliseconds, size, uint } from "../values/numbers.ts";
 import { bool, text, textSuchAs } from "../values/texts.ts";
 import { noEffectSetting, setting } from "./setting.ts";
 
@@ -130,7 +130,7 @@ export const memberSettings = {
   }),
   quotaBackendBytes: setting({
     flag: "quota-backend-bytes",
-    kind: int,
+    kind: size(int),
     default: "0",
     zeroMeans: "2147483648",
     group: "member",

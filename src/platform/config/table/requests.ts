@@ -1,5 +1,5 @@
 import { durationMs } from "../values/duration.ts";
-import { int, threadCount, uint, uint32 } from "../values/numbers.ts";
+import { int, size, threadCount, uint, uint32 } from "../values/numbers.ts";
 import { bool, choice, text } from "../values/texts.ts";
 import { setting } from "./setting.ts";
 
@@ -14,7 +14,7 @@ export const requestSettings = {
   }),
   maxRequestBytes: setting({
     flag: "max-request-bytes",
-    kind: uint,
+    kind: size(uint),
     default: "1572864",
     group: "client",
     help: "Largest request in bytes; more than 10 MiB is not recommended",
@@ -49,7 +49,7 @@ export const requestSettings = {
   }),
   clientMemoryBytes: setting({
     flag: "client-memory-bytes",
-    kind: uint,
+    kind: size(uint),
     default: "0",
     group: "client",
     help: "Memory for the connections, requests and responses of all clients; 0 derives it from the memory limit",

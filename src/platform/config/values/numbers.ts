@@ -1,4 +1,5 @@
 // Whole numbers as Go's flag package reads them: decimal, 0x, 0o, 0b, a leading 0 for octal, and _ between digits.
+import { expandSize, sizeSyntax } from "../../base/index.ts";
 import { type Kind, ValueError } from "./kind.ts";
 
 const literal = /^([-+]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|0(?:_?[0-7])*|[1-9](?:_?[0-9])*)$/;
@@ -54,6 +55,11 @@ export const int: Kind<number> = integerKind("integer", "an integer", {
   min: -int64Max - 1n,
   max: int64Max,
 });
+
+/** A number of bytes in the range of `plain`, which may have a unit. */
+export function size(plain: Kind<number>): Kind<number> {
+  return { ...plain, name: "size", allowed: sizeSyntax, parse: (text) => plain.parse(expandSize(text)) };
+}
 
 const threadsMax = 64n;
 
