@@ -136,6 +136,22 @@ test("commands converge, and report whether they have changed anything", async (
     await eventually("the proxy is cut off", isCutOff, hangTimeout);
   });
 
+  await t.test("a join file brings the recommended settings, and those of the host win", async () => {
+    const host = await site.addHost("p2", proxy.address);
+    const place = ["--out", host.directory, "--client-port", `${host.ports.client}`, "--data-dir", host.at("data")];
+    const add = ["cluster", "add-proxy", `p2=${host.address}`, ...place, "--yes"];
+    const init = ["init", "--from", host.at("p2.join"), "--yes"];
+    await m1.ctl(...add);
+    await host.ctl(...init, "ETCD_READABLE_JOURNAL=false");
+    await converge(m1, ...add, "--recommended");
+    await host.ctl(...init);
+    assert.deepEqual(readFileSync(host.at("etcd.conf"), "utf8").match(/^ETCD_(ADVERTISE|READABLE|AUTO_COMP).*/gm), [
+      `ETCD_ADVERTISE_CLIENT_URLS=http://localhost:${host.ports.client}`,
+      "ETCD_READABLE_JOURNAL=false",
+    ]);
+    await m1.ctl("cluster", "remove", "p2", "--yes");
+  });
+
   await t.test("members are removed and revoked, unless that is unsafe", async () => {
     const remove = (names: string) => ["cluster", "remove", names, "--yes"];
     const findId = async (name: string) =>

@@ -28,7 +28,7 @@ import { isMovingToTls } from "./tls-settings.ts";
 interface AddProxyOptions
   extends CertPaths,
     Pick<JoinFileOptions, "now" | "outDirectory">,
-    Pick<ProxyJoinFile, "port" | "dataDir" | "isReadonly"> {
+    Pick<ProxyJoinFile, "port" | "dataDir" | "isReadonly" | "isRecommended"> {
   readonly hosts: readonly Host[];
   /** Whether the proxies also serve other machines. */
   readonly isExposed: boolean;
@@ -38,7 +38,7 @@ interface AddProxyOptions
 
 /** @throws {AdminError} */
 export async function planAddProxies(access: ClusterAccess, options: AddProxyOptions): Promise<Task> {
-  const { hosts, port, dataDir, isReadonly, isExposed, hostUser } = options;
+  const { hosts, port, dataDir, isReadonly, isExposed, isRecommended, hostUser } = options;
   checkPort("--client-port", port);
   const members = await access.members(false);
   const taken = hosts.find(({ name }) => members.some((member) => member.name === name));
@@ -72,7 +72,8 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   for (const one of outdated)
     notes.push(`${one.name} loses the user ${findHostUser(one.hosts)}, and cannot connect until it has its new file`);
   const describe = ({ name, address }: Host): Described => {
-    return { format: 2, name, ...(isExposed && { address }), dataDir, port, endpoints, isReadonly };
+    const optional = { ...(isExposed && { address }), ...(isRecommended && { isRecommended }) };
+    return { format: 2, name, ...optional, dataDir, port, endpoints, isReadonly };
   };
   const current = await selectCurrentFiles(hosts.map(describe), { members, options, ca });
   const added = hosts.filter(({ name }) => !current.includes(name) || outdated.some((one) => one.name === name));

@@ -54,6 +54,8 @@ export interface ProxyJoinFile {
   /** Client URLs of the members. */
   readonly endpoints: readonly string[];
   readonly isReadonly: boolean;
+  /** Acts like `init --recommended`. Releases up to 1.2 ignore it. */
+  readonly isRecommended?: boolean;
   /** Empty without TLS. */
   readonly certificates: EmbeddedFiles;
 }

@@ -26,6 +26,8 @@ export interface SetupOptions extends LocalOptions {
   readonly force: boolean;
   /** Further settings, from the command line. */
   readonly givenSettings: PortableSettings;
+  /** Adds the recommended settings that are not given, inherited or already on this machine. */
+  readonly isRecommended?: boolean;
   /** Skips `etcd --check-config`. */
   readonly skipCheck: boolean;
 }

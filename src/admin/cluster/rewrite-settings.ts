@@ -2,7 +2,7 @@
 
 import { settingByVariable } from "../../platform/config/index.ts";
 import { describeLostSettings, listEdits, localizeSettings, type PortableSettings } from "../init/operator-settings.ts";
-import { type JoinPlan, joinSettings, type ProxyPlan, proxySettings } from "../init/plan.ts";
+import { type JoinPlan, joinSettings, type ProxyPlan, proxySettings, recommendSettings } from "../init/plan.ts";
 import { withRenewal } from "../init/secure-cluster.ts";
 import type { Reporter } from "../reporter.ts";
 import { type CheckOptions, checkStartable } from "../settings/check-startable.ts";
@@ -47,6 +47,11 @@ export async function planRewrite(plan: Joining, options: SetupOptions & CheckOp
         ]),
     ...localizeSettings(options.givenSettings, plan.address),
   ]);
+  if (options.isRecommended) {
+    const replaced = listEdits(old.values, planned);
+    const kept = [...old.values].filter(([variable]) => isEdited && !replaced.has(variable));
+    for (const pair of recommendSettings(plan, new Map([...kept, ...planned, ...old.overrides]))) planned.set(...pair);
+  }
   const edits = listEdits(old.values, planned);
   const what = `${role === "proxy" ? "a proxy" : "a joining member"}, ${plan.name}`;
   const title = `Written by etcdctl init on ${now().toISOString().slice(0, 10)}: ${what}.`;

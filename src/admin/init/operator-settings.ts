@@ -83,9 +83,9 @@ export function listEdits(existing: ConfValues, planned: ConfValues): ConfValues
   for (const variable of existing.keys()) {
     if (!planned.has(variable) && !isChosen(variable) && !isBootstrapVariable(variable)) edits.set(variable, "");
   }
-  // Only the operator gives a proxy URLs to advertise. They stay valid as long as its listeners stay.
+  // The URLs that a proxy advertises stay valid as long as its listeners stay.
   if (existing.has("ETCD_PROXY") && planned.has("ETCD_PROXY") && !edits.has("ETCD_LISTEN_CLIENT_URLS")) {
-    edits.delete("ETCD_ADVERTISE_CLIENT_URLS");
+    if (!planned.has("ETCD_ADVERTISE_CLIENT_URLS")) edits.delete("ETCD_ADVERTISE_CLIENT_URLS");
   }
   // The operator may have added listeners, so the listen URLs are kept unless the advertised URLs change.
   for (const [listen, advertise] of [

@@ -212,3 +212,16 @@ export function url(
   const scheme = certificates === undefined ? "http" : "https";
   return `${scheme}://${formatHostPort(host, port)}`;
 }
+
+/** The settings of `--recommended`, except for those that the operator has chosen. */
+export function recommendSettings(plan: Plan, chosen: ConfValues): ConfValues {
+  const settings: Pair[] = [["ETCD_READABLE_JOURNAL", "true"]];
+  if (plan.kind === "proxy") {
+    const certificates = plan.address === undefined ? undefined : plan.certificates;
+    const own = url({ certificates }, { host: plan.address ?? "localhost", port: plan.ports.client });
+    settings.push(["ETCD_ADVERTISE_CLIENT_URLS", own]);
+  } else if (chosen.get("ETCD_AUTO_COMPACTION_MODE") !== "revision") {
+    settings.push(["ETCD_AUTO_COMPACTION_RETENTION", "24h"]);
+  }
+  return new Map(settings.filter(([variable]) => !chosen.has(variable)));
+}

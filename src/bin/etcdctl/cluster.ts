@@ -70,6 +70,7 @@ export async function addProxy(invocation: CliInvocation): Promise<void> {
     port: flags.number("client-port"),
     dataDir: flags.text("data-dir"),
     isReadonly: flags.bool("readonly"),
+    isRecommended: flags.bool("recommended"),
     isExposed: flags.bool("expose"),
     hostUser: flags.text("host-user") || undefined,
   });

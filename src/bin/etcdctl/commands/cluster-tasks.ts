@@ -112,6 +112,7 @@ omitting a proxy's host user revokes its former certificate.
         caFlag,
         ...machineFlags.filter(({ name }) => name !== "peer-port"),
         { name: "readonly", kind: "bool", help: "the proxies reject writes" },
+        { name: "recommended", kind: "bool", help: "the proxies get the settings of init --recommended" },
         {
           name: "expose",
           kind: "bool",

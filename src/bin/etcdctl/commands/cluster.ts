@@ -280,12 +280,15 @@ export const init: Command = {
   long: `Writes a settings file with every setting and its comment, checks it like etcd --check-config, and prints the next steps.
 Without --single, --cluster, --join or --proxy it prompts at the terminal. --force replaces an edited file and keeps a timestamped copy.
 Operands such as ETCD_ENABLE_V2=true add settings. In a URL, {address} stands for the machine's address.
+--recommended sets ETCD_READABLE_JOURNAL=true. A member also gets ETCD_AUTO_COMPACTION_RETENTION=24h, and a proxy its
+own URL as ETCD_ADVERTISE_CLIENT_URLS. For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
 `,
   flags: [
     { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },
     caFlag,
     offlineCaFlag,
     { name: "single", kind: "bool", help: "a single member" },
+    { name: "recommended", kind: "bool", help: "adds the recommended settings, unless they are given" },
     {
       name: "cluster",
       kind: "string",

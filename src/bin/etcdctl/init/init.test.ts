@@ -356,3 +356,19 @@ test("a file that is replaced several times within a second is kept each time", 
   const kept = readdirSync(place).filter((name) => name !== "etcd.conf");
   assert.deepEqual(kept.map((name) => readFileSync(join(place, name), "utf8")).sort(), ["a", "b", "c"]);
 });
+
+test("--recommended adds the settings for the role, and operands win", async () => {
+  const added = async (...args: string[]) => {
+    const list = async (...more: string[]) => inForce((await init([...args, ...more, "--file", "-"])).stdout);
+    const plain = await list();
+    return (await list("--recommended")).filter((line) => !plain.includes(line));
+  };
+  const journal = "ETCD_READABLE_JOURNAL=true";
+  assert.deepEqual(await added("--single"), ["ETCD_AUTO_COMPACTION_RETENTION=24h", journal]);
+  for (const own of ["RETENTION=0", "RETENTION=", "MODE=revision"]) {
+    assert.deepEqual(await added("--single", `ETCD_AUTO_COMPACTION_${own}`), [journal]);
+  }
+  const proxy = ["--proxy", "--endpoints", "http://10.0.0.1:2379", "--client-port", "2479"];
+  assert.deepEqual(await added(...proxy), ["ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2479", journal]);
+  assert.equal((await added(...proxy, "--address=web1"))[0], "ETCD_ADVERTISE_CLIENT_URLS=http://web1:2479");
+});

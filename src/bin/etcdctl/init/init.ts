@@ -35,7 +35,7 @@ async function initFromFile(invocation: CliInvocation): Promise<void> {
   const { flags } = invocation;
   const file = await readJoinFile(flags.text("from"));
   if (flags.text("file") === "-") throw badArguments("--from needs a settings file to write, not -");
-  const options = readSetupOptions(invocation);
+  const options = readSetupOptions(invocation, file.format === 2 && file.isRecommended === true);
   if (file.format === 3) return confirmAndRun(invocation, await planTlsFromFile(file, options));
   const own = await findOwnSettings(flags, file.name);
   const dataDir = flags.isGiven("data-dir") ? flags.text("data-dir") : (own?.dataDir ?? file.dataDir);
@@ -100,12 +100,13 @@ function readReplacementPlan(flags: FlagValues, former: MemberReport | undefined
   return readPlan(flags, () => "") as JoinPlan;
 }
 
-function readSetupOptions(invocation: CliInvocation): SetupOptions {
+function readSetupOptions(invocation: CliInvocation, isRecommended = false): SetupOptions {
   const { flags } = invocation;
   return {
     ...readTaskOptions(invocation),
     ...readCertPaths(flags),
     givenSettings: parseSettingOperands(invocation.args),
+    isRecommended: isRecommended || flags.bool("recommended"),
     force: flags.bool("force"),
     skipCheck: flags.bool("skip-check"),
   };

@@ -11,7 +11,7 @@ import {
 import { type Joined, joinCluster } from "../../../admin/init/join-cluster.ts";
 import { nextSteps } from "../../../admin/init/next-steps.ts";
 import { describeLostSettings, parseSettingOperands } from "../../../admin/init/operator-settings.ts";
-import type { Plan } from "../../../admin/init/plan.ts";
+import { type Plan, recommendSettings } from "../../../admin/init/plan.ts";
 import { type TlsSetup, withRenewal } from "../../../admin/init/secure-cluster.ts";
 import { parseConf } from "../../../admin/settings/edit-conf.ts";
 import { MachineConfig } from "../../../admin/settings/machine-config.ts";
@@ -59,7 +59,7 @@ export async function initSettings(invocation: CliInvocation): Promise<void> {
 
 async function readSetup(invocation: CliInvocation): Promise<Setup> {
   const { args, flags, io } = invocation;
-  const givenSettings = parseSettingOperands(args);
+  const operands = parseSettingOperands(args);
   const isInteractive = !isPlanned(flags);
   if (isInteractive) {
     if (!io.stdin.isTerminal) {
@@ -68,7 +68,10 @@ async function readSetup(invocation: CliInvocation): Promise<Setup> {
     await promptForPlan(io, flags);
   }
   const makeToken = () => `etcd-${randomBytes(tokenBytes).toString("hex")}`;
-  const plan = await withRenewal({ ...readPlan(flags, makeToken), givenSettings }, readCertPaths(flags));
+  const flagged = readPlan(flags, makeToken);
+  const recommended = flags.bool("recommended") ? recommendSettings(flagged, new Map(Object.entries(operands))) : [];
+  const givenSettings = { ...Object.fromEntries(recommended), ...operands };
+  const plan = await withRenewal({ ...flagged, givenSettings }, readCertPaths(flags));
   if (plan.kind !== "join") {
     return { plan, isInteractive, secured: undefined, found: undefined, isAdding: false, join: async () => undefined };
   }
