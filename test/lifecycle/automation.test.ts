@@ -125,6 +125,10 @@ test("commands converge, and report whether they have changed anything", async (
     assert.deepEqual(settings.match(/^ETCD_(MAX_TXN_OPS|LOG_LEVEL)=.*/gm), ["ETCD_MAX_TXN_OPS=200"]);
   });
 
+  await t.test("the member keeps no copy of a proxy's key", () => {
+    assert.deepEqual(readdirSync(m1.at("ca/proxies/p1")), []);
+  });
+
   await t.test("a proxy is listed until it is removed", async () => {
     const [listed] = (await json(m2, "cluster", "proxies")).proxies;
     const certificateEnd = proxy.certificate("p1-proxy.pem")!.validToDate.toISOString();

@@ -1,5 +1,7 @@
 // etcdctl cluster add-proxy: a join file for each host that runs a proxy.
 
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback, urlHost } from "../../platform/address/index.ts";
 import { etcdErrors, withTls } from "../../platform/base/index.ts";
@@ -99,6 +101,8 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
           for (const host of added) {
             const certificates = issued?.get(host.name)?.certificates ?? {};
             await writeJoinFile(pathOf(options, host), { ...describe(host), certificates });
+            // Only the join file keeps the proxy's private key.
+            if (isSecure) await rm(join(options.caDirectory, "proxies", host.name, "pki"), { recursive: true });
             for (const line of joinInstructions(options, host)) reporter.info(line);
           }
           return undefined;
