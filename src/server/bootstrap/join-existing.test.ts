@@ -107,7 +107,7 @@ test("a member that has run before cannot start without its data", async () => {
   await rejection(
     list("a=http://a:1,c=http://c:1"),
     { clusters: { "http://a:1": started } },
-    /member c \(c\) has already been bootstrapped/,
+    /member c \(c\) has already been bootstrapped.*init --replace c".*cluster grow/,
   );
 });
 

@@ -74,7 +74,7 @@ async function fetchCluster(peerUrls: readonly string[], { logger, peers }: Join
 function rejectStarted({ id, name, clientUrls }: ClusterMember): void {
   if (clientUrls.length === 0) return;
   throw new BootstrapError(
-    `Cannot join the cluster: member ${formatHexId(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; restore the data, or remove the member and add it again; if this is another member, give it a unique name (--name)`,
+    `Cannot join the cluster: member ${formatHexId(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; restore the data, or run "etcdctl init --replace ${name}"; if this is another member, give it a unique name (--name) and add it with "etcdctl cluster grow"`,
   );
 }
 

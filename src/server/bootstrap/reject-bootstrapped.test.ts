@@ -12,7 +12,7 @@ function query(memberId: bigint, members = [memberOf(1n, "http://a:1", "a"), mem
 }
 
 test("a member that the running cluster knows as started is rejected", async () => {
-  await assert.rejects(query(1n), /member 1 has already been bootstrapped/);
+  await assert.rejects(query(1n), /member 1 has already been bootstrapped.*etcdctl init --replace /);
 });
 
 test("a member that the others know but that has never run may start", async () => {

@@ -62,6 +62,6 @@ export async function rejectBootstrapped(
     );
   }
   throw new BootstrapError(
-    `Cannot start a new cluster: member ${formatHexId(known.id)} has already been bootstrapped; restore its data, or remove the member, add it again and start it with --initial-cluster-state existing`,
+    `Cannot start a new cluster: member ${formatHexId(known.id)} has already been bootstrapped; restore its data, or run "etcdctl init --replace ${known.name || "NAME"}"`,
   );
 }
