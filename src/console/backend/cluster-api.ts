@@ -42,6 +42,8 @@ interface Gateway {
 interface ClusterApiDeps {
   readonly connect: ConnectOptions;
   readonly gateway: Gateway;
+  /** The CN of the command's client certificate. */
+  readonly commonName: string | undefined;
   /** Whether visitors need the console's password. Otherwise every user of this machine is a visitor. */
   readonly hasPassword: boolean;
   /** See `ConsoleHost.command`. */
@@ -73,10 +75,13 @@ export class ClusterConsoleApi implements ConsoleApi {
   async host(): Promise<ConsoleHost> {
     const { auditLogs, command, connect } = this.#deps;
     const { credentials } = connect.clientOptions;
+    const needsLogin = credentials === undefined && (await this.#isLoginRequired());
+    const user = credentials === undefined && !needsLogin ? await this.#findCertificateUser() : undefined;
     return {
       servedBy: "etcdctl",
       version: applianceVersion,
-      needsLogin: credentials === undefined && (await this.#isLoginRequired()),
+      needsLogin,
+      ...(user && { user }),
       ...(credentials !== undefined && "user" in credentials && { user: credentials.user }),
       command,
       unanswered: auditLogs.length > 0 ? {} : { writers: auditLogCommand },
@@ -173,6 +178,19 @@ export class ClusterConsoleApi implements ConsoleApi {
     const { credentials: _, ...clientOptions } = connect.clientOptions;
     const options = { ...connect.options, metadata: [via, ["token", token] as const] };
     return { ...connect, clientOptions, options };
+  }
+
+  /** The client certificate names a user only while authentication is enabled. */
+  async #findCertificateUser(): Promise<string | undefined> {
+    const { commonName, gateway } = this.#deps;
+    if (commonName === undefined) return undefined;
+    const options = { token: undefined, timeoutMs: authCheckMs };
+    return gateway
+      .call(services["etcdserverpb.Auth"].AuthStatus, etcdserverpb.AuthStatusRequest.create(), options)
+      .then(
+        ({ enabled }) => (enabled ? commonName : undefined),
+        (error) => (errorMessage(error) === etcdErrors.PermissionDenied.message ? commonName : undefined),
+      );
   }
 
   /** Whether authentication is enabled and this client is not identified as a user. */

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
-import type { ConsoleCertificates } from "../../../src/console/index.ts";
+import type { ConsoleCertificates, ConsoleHost } from "../../../src/console/index.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { EtcdProcess } from "../../support/etcd-process.ts";
 import { ownCommand } from "../../support/own-command.ts";
@@ -76,4 +76,11 @@ test("the page and the cluster have certificates of their own", async (t) => {
   const [shown] = certificates.filter(({ holder }) => holder === url);
   assert.deepEqual(shown?.hosts, ["localhost", loopbackHost, "127.0.0.1"]);
   assert.ok(shown.daysLeft >= 0 && !shown.isRevoked);
+
+  // With authentication, the page shows the user of the certificate.
+  assert.equal((await page.json<ConsoleHost>("api/host")).user, undefined);
+  for (const name of ["root", "client"]) await page.json("../v3/auth/user/add", { body: { name, password: "x" } });
+  await page.json("../v3/auth/user/grant", { body: { user: "root", role: "root" } });
+  await page.json("../v3/auth/enable", { body: {} });
+  assert.partialDeepStrictEqual(await page.json("api/host"), { user: "client", needsLogin: false });
 });

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
+import { loadCertificates } from "../../../admin/certs/holder-files.ts";
 import { listCertificates } from "../../../admin/certs/show.ts";
 import { listProxies } from "../../../admin/cluster/list-proxies.ts";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
@@ -18,6 +19,7 @@ import {
   openOutcome,
 } from "../../../platform/cli/index.ts";
 import { openListener, RealClock, resolveListenUrl } from "../../../platform/host/index.ts";
+import { findCommonName } from "../../../platform/tls/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
 import { type CommandConfig, checkCredentials, loadCommandConfig } from "../connection.ts";
 import { readLocalChecks } from "../doctor.ts";
@@ -34,6 +36,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const setting = await loadCommandConfig(invocation);
   const listen = await readListener(flags, setting);
   await checkCredentials(setting);
+  const [certificate] = flags.text("cert") === "" ? [] : await loadCertificates(flags.text("cert")).catch(() => []);
   const clock = new RealClock();
   const log = (message: string, fields = {}) => logWarning(io, message, fields);
   const logger = { debug() {}, info() {}, warn: log, error: log };
@@ -50,6 +53,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
     connect: setting,
     gateway,
     hasPassword,
+    commonName: certificate && findCommonName(certificate),
     command: formatCommand(flags),
     ...readLocalChecks(flags),
     auditLogs: flags.list("audit-log"),
