@@ -7,6 +7,7 @@ import { isOperationalError } from "../backup/operation.ts";
 import type { ChosenPoint, RestoreTarget } from "../backup/recorded.ts";
 import { AdminError } from "../error.ts";
 import type { KnownMembers } from "../known-members.ts";
+import { getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { findService, findUnitName, type Service } from "../service.ts";
 import { type AuthEffect, predictAuthEffect } from "./auth-effect.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
@@ -61,6 +62,8 @@ export interface RestorePlan extends Omit<PlanOptions, "serviceName" | "clientOp
   readonly note: RestoreNote | undefined;
   /** Whether the member was restored before, and has been written to since. */
   readonly isWritten: boolean;
+  /** Whether a majority of the cluster that is being replaced still runs, and so acknowledges writes. */
+  readonly hasOldQuorum: boolean;
 }
 
 /** Collects the state of the member, its service and its data. @throws {AdminError} */
@@ -97,10 +100,22 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
       currentRevision,
       authEffect: chosen && (await predictAuthEffect(chosen.point.snapshot, auth)),
       isWritten,
+      hasOldQuorum: await hasOldQuorum(options),
     };
   } catch (error) {
     return rethrowAsFailedRestore(error);
   }
+}
+
+async function hasOldQuorum({ known, model, settings }: PlanOptions): Promise<boolean> {
+  const voters = known.members.filter(({ isLearner }) => !isLearner);
+  const areOld = voters.map(async ({ id, peerUrls }) => {
+    const state = await queryPeerState(getPeerTls(settings), peerUrls[0]!);
+    // Upstream responds without a state.
+    if (typeof state === "string") return state === "unknown";
+    return state.clusterId !== model?.clusterId && (id === undefined || state.member === formatHexId(id));
+  });
+  return (await Promise.all(areOld)).filter(Boolean).length > voters.length / 2;
 }
 
 /**

@@ -28,6 +28,8 @@ import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./re
 
 const oneSourceText = "exactly one of --latest, --revision, --at, --like or a file is required";
 
+const oldQuorumText =
+  "the old cluster acknowledges writes while a majority of it runs, and they are dropped: stop the clients or all members first";
 const openText = "every client that can connect may read and change all keys";
 const formerText = "deleted users, old passwords and revoked permissions";
 const authWarnings: Record<Exclude<AuthEffect, "none">, string> = {
@@ -50,8 +52,9 @@ export async function restore(invocation: CliInvocation): Promise<void> {
     token: flags.text("token"),
     raiseTo: flags.isGiven("raise-to") ? flags.number("raise-to") : undefined,
   };
+  const wouldChange = predictChange(plan, identity);
+  if (wouldChange && plan.hasOldQuorum) reporter.info(`clients   ${oldQuorumText}`);
   if (isDryRun) {
-    const wouldChange = predictChange(plan, identity);
     if (!wouldChange) reporter.info("This member is already restored to this point, so its data would be kept.");
     reporter.info("Nothing was changed: this was a dry run.");
     return finish(wouldChange, { revision: (plan.chosen ?? plan.model?.restored)?.revision });

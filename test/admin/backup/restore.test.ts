@@ -64,6 +64,19 @@ test("three members that run the same command are one cluster", async (t) => {
   }
 });
 
+test("the plan says that acknowledged writes are dropped, as long as the old majority runs", async (t) => {
+  const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
+  const m1 = machines[0]!;
+  await m1.put("a", "1");
+  await place.backUp(m1.client);
+  const plan = async () => (await m1.restore("--directory", place.path, "--latest", "--dry-run")).stdout;
+  for (const name of ["m1", "m2"]) {
+    assert.match(await plan(), /^clients +the old cluster acknowledges writes .* dropped/m);
+    await services.run("stop", name);
+  }
+  assert.match(await plan(), /^service .*\nNothing was changed/m);
+});
+
 test("outdated settings do not decide the members, and the other machines need no backups", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
   const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
