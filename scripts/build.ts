@@ -124,7 +124,7 @@ export function isLoadable(module: string): boolean {
 
 /** What to do about a missing sd-notify. */
 export const sdNotifyInstallHint =
-  'install libsystemd-dev and a C++ compiler, remove node_modules, and run "npm run build"';
+  'run "apt install build-essential python3 libsystemd-dev", and then "npm run package" or "npm install"';
 
 const withoutSdNotify = `built without sd-notify, which cannot be compiled here. This matters only for systemd units with Type=notify:
 etcd cannot report readiness, status or watchdog messages, so their start times out.

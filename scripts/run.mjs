@@ -31,9 +31,9 @@ function checkShippedNode() {
   fail('Cannot run Node 26: libatomic.so.1 is missing; run "apt install libatomic1" or "dnf install libatomic"');
 }
 
-function install() {
+function install({ isForced }) {
   const digest = lockDigest();
-  if (existsSync(installedMark) && readFileSync(installedMark, "utf8") === digest) return;
+  if (!isForced && existsSync(installedMark) && readFileSync(installedMark, "utf8") === digest) return;
   console.error("Installing dependencies (once, from package-lock.json) ...");
   const result = spawnSync("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--loglevel=error"], {
     cwd: root,
@@ -81,7 +81,9 @@ function lint(node) {
 }
 
 const [task, ...args] = process.argv.slice(2);
-install();
+// npm omits this optional module if it cannot be compiled. Packages need it, and the build tools may be there by now.
+const lacksSdNotify = !existsSync(join(root, "node_modules", "sd-notify"));
+install({ isForced: lacksSdNotify && ["package", "image", "release"].includes(task) });
 const node = nodeBinary();
 switch (task) {
   case "start":

@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../test/support/temporary-directory.ts";
+
+test("npm run package installs sd-notify if an earlier command could not", async (t) => {
+  const cwd = await temporaryDirectory(t);
+  for (const file of ["scripts/run.mjs", "src/platform/base/node-flags.mjs"])
+    cpSync(join(import.meta.dirname, "..", file), join(cwd, file));
+  for (const file of ["package-lock.json", "scripts/build.ts", "scripts/package.ts"])
+    writeFileSync(join(cwd, file), "");
+  writeFileSync(join(cwd, "npm"), '#!/bin/sh\nprintf "$1"\n', { mode: 0o755 });
+  mkdirSync(join(cwd, "node_modules"));
+  const options = { cwd, env: { PATH: cwd }, encoding: "utf8", stdio: "pipe" } as const;
+  const run = (task: string) => execFileSync(process.execPath, ["scripts/run.mjs", task], options);
+  assert.deepEqual(["build", "build", "package"].map(run), ["install", "", "install"]);
+  mkdirSync(join(cwd, "node_modules/sd-notify"));
+  assert.equal(run("package"), "");
+});
