@@ -17,6 +17,8 @@ import type { LiveState } from "../state-machine/live-state.ts";
 
 interface KnownPeer extends ClusterMember {
   readonly isReachable: boolean;
+  /** The member is listed only because the log is being replayed. */
+  readonly isFormer: boolean;
   /** Why the member is unreachable, if that is known. */
   readonly failure: string | undefined;
 }
@@ -55,6 +57,7 @@ export class MemberStatus {
     const { cluster, peers } = this.#deps;
     return cluster.members().map((member) => ({
       ...member,
+      isFormer: !cluster.latestMembers().some(({ id }) => id === member.id),
       isReachable: peers.activeSinceMs(member.id) !== undefined,
       failure: peers.findFailure(member.id),
     }));

@@ -1,14 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Metrics } from "../../../platform/host/index.ts";
+import { type ConfState, EntryType } from "../../../raft/index.ts";
 import { createMemoryBackend } from "../../../store/backend/testing/memory-backend.ts";
 import {
+  type ConfigurationChange,
   encodeClusterChange,
+  encodeConfChange,
   loadMembership,
   type MembershipStore,
   versionRequest,
 } from "../../../store/membership/index.ts";
-import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const { InternalRaftRequest } = etcdserverpb;
@@ -74,3 +77,36 @@ test("a member older than its cluster is rejected, also when the cluster is upgr
   const other = await emptyCluster();
   assert.throws(() => other.replaceMembership(outgrown), rejection);
 });
+
+for (const isJoining of [false, true]) {
+  test(`a ${isJoining ? "joining" : "repaired"} member connects to no former member or URL of the log`, async () => {
+    const member = (id: bigint, url: string) => ({ id, peerUrls: [url], isLearner: false, name: "", clientUrls: [] });
+    const [other, own] = [member(1n, "https://one:2380"), member(ownId, "https://seven:2380")];
+    const changes: ConfigurationChange[] = [
+      { kind: "add", member: member(1n, "http://one:2380") },
+      { kind: "add", member: member(2n, "http://seven:2380") },
+      { kind: "update", ...other },
+      { kind: "remove", id: 2n },
+      { kind: "add", member: own },
+      { kind: "remove", id: 1n },
+    ];
+    const entries = changes.map((change, at) => {
+      const data = raftpb.ConfChange.encode(encodeConfChange(change, 1n));
+      return { term: 1, index: at + 1, type: EntryType.confChange, data };
+    });
+    const cluster = new Cluster({
+      membership: await loadMembership({ backend: await createMemoryBackend() }),
+      identity: { memberId: ownId, clusterId: 1n },
+      expected: isJoining ? [other, own] : [],
+      ownVersion: "3.5.17",
+      logger,
+      metrics: new Metrics().etcd,
+    });
+    cluster.expectReplay(isJoining ? [] : entries.slice(0, -1));
+    for (const entry of entries) {
+      assert.deepEqual(cluster.latestMembers(), [other, own]);
+      cluster.applyConfChange(entry, { isNew: true, learners: [], apply: () => ({}) as ConfState });
+    }
+    assert.deepEqual(cluster.latestMembers(), [own]);
+  });
+}

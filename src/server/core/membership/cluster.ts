@@ -26,6 +26,7 @@ import {
 } from "../../../store/membership/index.ts";
 import { type etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
+import { applyChanges } from "./known-members.ts";
 import { wasMade } from "./replayed-change.ts";
 
 export type { ClusterMember };
@@ -52,6 +53,8 @@ interface ClusterDeps {
 /** The replicated membership, as changed by the log. */
 export class Cluster {
   #deps: ClusterDeps;
+  /** The members after the last committed change in the local log, until that change is applied. */
+  #logged: { readonly members: readonly ClusterMember[]; readonly index: number } | undefined;
   #onVersionLowered: () => void = () => undefined;
   #onStated: PublicationListener = () => undefined;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
@@ -65,6 +68,7 @@ export class Cluster {
   replaceMembership(membership: MembershipStore): void {
     const before = this.version;
     this.#deps = { ...this.#deps, membership };
+    this.#logged = undefined;
     this.#updateVersionMetric(before);
     this.#emit("replaced");
     this.checkOwnVersion();
@@ -74,6 +78,27 @@ export class Cluster {
     const { membership, expected } = this.#deps;
     const members = membership.members();
     return members.length > 0 ? members : expected;
+  }
+
+  /** Call this at startup with the committed entries that the store lacks. */
+  expectReplay(entries: readonly Entry[]): void {
+    const index = entries.findLast(({ type }) => type === EntryType.confChange)?.index;
+    if (index === undefined) return;
+    this.#logged = {
+      index,
+      members: applyChanges(this.#deps.membership.members(), { entries, commit: index }).members,
+    };
+  }
+
+  /**
+   * The members to connect to. Unlike `members`, it skips the former members and URLs that the log revives after a
+   * repair, or before it reaches a joining member's own addition. It is a forecast, so no quorum may depend on it.
+   */
+  latestMembers(): readonly ClusterMember[] {
+    const { expected, identity } = this.#deps;
+    const members = this.#logged?.members ?? this.members();
+    const hasOwn = (list: readonly ClusterMember[]): boolean => list.some(({ id }) => id === identity.memberId);
+    return hasOwn(members) || !hasOwn(expected) || this.isRemoved(identity.memberId) ? members : expected;
   }
 
   /** Whether the member was removed. A removed ID can never rejoin. */
@@ -147,6 +172,7 @@ export class Cluster {
       apply(change: ConfChange | ConfChangeV2): ConfState;
     },
   ): readonly ClusterMember[] {
+    if (entry.index >= (this.#logged?.index ?? 0)) this.#logged = undefined;
     if (entry.type === EntryType.confChangeV2) {
       const joint = raftpb.ConfChangeV2.decode(entry.data);
       apply({ ...joint, context: joint.context ?? noContext });

@@ -8,7 +8,7 @@ function startRoster() {
   const events: string[] = [];
   const cluster = {
     list: [] as ClusterMember[],
-    members: () => cluster.list,
+    latestMembers: () => cluster.list,
     isRemoved: (id: bigint) => removed.has(id),
   };
   const transport = {

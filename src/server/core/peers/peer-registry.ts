@@ -4,7 +4,7 @@ import type { Cluster } from "../membership/cluster.ts";
 /** Keeps the transport's list of members up to date. */
 export class PeerRegistry {
   readonly #transport: Pick<PeerTransport, "setMember" | "removeMember">;
-  readonly #cluster: Pick<Cluster, "members" | "isRemoved">;
+  readonly #cluster: Pick<Cluster, "latestMembers" | "isRemoved">;
   readonly #ownId: bigint;
   /** URLs of the members that the transport knows. */
   readonly #known = new Map<bigint, string>();
@@ -15,7 +15,7 @@ export class PeerRegistry {
     ownId,
   }: {
     readonly transport: Pick<PeerTransport, "setMember" | "removeMember">;
-    readonly cluster: Pick<Cluster, "members" | "isRemoved">;
+    readonly cluster: Pick<Cluster, "latestMembers" | "isRemoved">;
     readonly ownId: bigint;
   }) {
     this.#transport = transport;
@@ -28,7 +28,7 @@ export class PeerRegistry {
    * known from the settings: only removed members are dropped.
    */
   update(): void {
-    for (const { id, peerUrls } of this.#cluster.members()) {
+    for (const { id, peerUrls } of this.#cluster.latestMembers()) {
       const urls = peerUrls.join(",");
       if (id === this.#ownId || this.#known.get(id) === urls) continue;
       this.#known.set(id, urls);

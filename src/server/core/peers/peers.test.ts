@@ -44,7 +44,7 @@ function startPeers() {
       run: () => void events.push("run"),
       writeUnderWay: undefined,
     } as unknown as RaftLoop,
-    cluster: { members: () => members, isRemoved: () => false } as unknown as Cluster,
+    cluster: { latestMembers: () => members, isRemoved: () => false } as unknown as Cluster,
     clock: new ManualClock(),
     electionTimeoutMs: 1_000,
     leaderVanished() {},

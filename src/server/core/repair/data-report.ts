@@ -8,10 +8,10 @@ import type { DataPosition, DataQuery, DataReport } from "../../peer/index.ts";
 import type { EntryApplier } from "../consensus/entry-applier.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster } from "../membership/cluster.ts";
+import { formatVoters } from "../membership/known-members.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
-import { formatVoters } from "./known-members.ts";
 import type { Repair } from "./repair.ts";
 
 interface DataReportDeps {

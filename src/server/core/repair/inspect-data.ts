@@ -12,6 +12,7 @@ import { type ClusterMember, decodeMember, decodeV2State } from "../../../store/
 import { type ReadableLog, salvageMetadata } from "../../../store/wal/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { DataPosition, EntryPosition } from "../../peer/index.ts";
+import { applyChanges, formatVoters } from "../membership/known-members.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
 import type { DataFault } from "./data-fault.ts";
 import type { BackendState, LocalFacts, LogState } from "./facts.ts";
@@ -24,7 +25,6 @@ import {
   findMisplacement,
   readLogAfter,
 } from "./inspect-log.ts";
-import { applyChanges, formatVoters } from "./known-members.ts";
 import type { RepairJournal } from "./repair-journal.ts";
 import { uncachedDisk } from "./scrubber.ts";
 

@@ -83,13 +83,16 @@ export class EventDispatcher {
     const { raft, cluster } = this.#deps;
     // If a snapshot includes this entry, the raft node's configuration is already replaced.
     const isOutdated = entry.index < raft.firstIndex;
-    const result = cluster.applyConfChange(entry, {
-      isNew,
-      learners: raft.confState().learners,
-      apply: (change) => (isOutdated ? raft.confState() : raft.applyConfChange(change)),
-    });
-    this.#configurationChanged();
-    return result;
+    try {
+      return cluster.applyConfChange(entry, {
+        isNew,
+        learners: raft.confState().learners,
+        apply: (change) => (isOutdated ? raft.confState() : raft.applyConfChange(change)),
+      });
+    } finally {
+      // A rejected change may also end a replay, and with it the forecast of `latestMembers`.
+      this.#configurationChanged();
+    }
   }
 
   /** Switches all components to the state loaded from a leader's snapshot. */

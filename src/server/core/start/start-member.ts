@@ -79,6 +79,8 @@ export async function startMember(
     const applied = entries.filter(({ index }) => index <= consistentIndex.index);
     rebuildV2(loaded.v2, { snapshot, entries: applied, logger });
   }
+  const { entries, hardState } = log.persisted;
+  cluster.expectReplay(entries.filter(({ index }) => index > consistentIndex.index && index <= hardState.commit));
   const { quotaBytes, stepKeys } = options;
   const { tokenTtlMs: ttlMs } = deps.credentials;
   const state = new LiveState(loaded, {

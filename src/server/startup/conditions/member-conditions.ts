@@ -97,7 +97,7 @@ export class MemberConditions {
       const meanMs = (1_000 * (sum - before.sum)) / (count - before.count);
       this.#fsyncs = { sum, count, meanMs, atMs: clock.monotonicMs() };
     }
-    const missing = member.status.peers.filter(({ id, isReachable }) => id !== member.id && !isReachable);
+    const missing = member.status.peers.filter((peer) => peer.id !== member.id && !peer.isReachable && !peer.isFormer);
     this.#missedPolls = new Map(missing.map(({ id }) => [id, (this.#missedPolls.get(id) ?? 0) + 1]));
     this.#machine = await readMachine();
     this.#measureCpuWait();
