@@ -167,11 +167,12 @@ export class ClusterProxy {
     this.#listeners.push(listener);
   }
 
-  /** Members that get requests now. */
+  /** One URL of each member that gets requests now. */
   get members(): readonly string[] {
     const { fit } = this.#pool;
     const least = Math.min(...fit.map(({ impairment }) => impairment));
-    return fit.filter(({ impairment }) => impairment === least).map(({ url }) => url);
+    const used = fit.filter(({ impairment }) => impairment === least);
+    return [...new Map(used.map(({ state, url }) => [state?.memberId || url, url])).values()];
   }
 
   /** See `ClusterReport.trustDigest`. */
@@ -185,7 +186,7 @@ export class ClusterProxy {
 
   /** The number of known members, whether reachable or not. */
   get memberCount(): number {
-    return this.#pool.upstreams.length;
+    return this.#follower.memberCount;
   }
 
   accept(socket: Duplex): void {

@@ -55,6 +55,11 @@ export class ClusterFollower {
     this.#binding = new ClusterBinding(deps, known);
   }
 
+  /** The pool may also have other URLs of the same members, so it counts only until they are listed. */
+  get memberCount(): number {
+    return this.#members.length || this.#pool.upstreams.length;
+  }
+
   start(): void {
     this.#pool.use(this.#preferTls(this.#binding.known.clientUrls).map((url) => [url]));
     this.#later(0);
