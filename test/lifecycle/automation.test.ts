@@ -63,6 +63,11 @@ test("commands converge, and report whether they have changed anything", async (
     await assertUnchanged(m1, "cluster", "remove", "--dead-only", "m2,p1");
   });
 
+  await t.test("a rolling restart reaches the other machines through --ssh-command", async () => {
+    const plan = await m1.ctl("cluster", "restart", "--when-safe", "--ssh-command", "on {name}", "--dry-run");
+    assert.match(plan, /on m2 systemctl restart etcd/);
+  });
+
   await t.test("overriding settings are checked together with those of the running member", async () => {
     writeFileSync(m1.at("more"), "ETCD_MAX_TXN_OPS=200\n");
     await assertUnchanged(m1, "cluster", "check-settings", m1.at("more"));

@@ -28,14 +28,15 @@ export async function restart(invocation: CliInvocation): Promise<void> {
   }
   const access = await openAccess(invocation);
   if (flags.bool("if-changed")) {
-    const other = ["restart-command", "target-version"].find((flag) => flags.isGiven(flag));
+    const other = ["ssh-command", "restart-command", "target-version"].find((flag) => flags.isGiven(flag));
     if (other !== undefined) throw badArguments(`--if-changed restarts only this machine, and accepts no --${other}`);
     const options = { ...readTaskOptions(invocation), ...readCertPaths(flags) };
     return confirmAndRun(invocation, await planRestartIfChanged(access, options));
   }
+  const ssh = flags.text("ssh-command");
   const task = await planRestart(access, {
     ...readTaskOptions(invocation),
-    restartCommand: flags.text("restart-command"),
+    restartCommand: flags.text("restart-command") || (ssh && `${ssh} systemctl restart etcd`),
     targetVersion: flags.text("target-version"),
   });
   await confirmAndRun(invocation, task);

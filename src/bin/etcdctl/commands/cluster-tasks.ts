@@ -11,6 +11,12 @@ const restartCommandFlag: Flag = {
   help: "command that restarts a member on another machine, such as 'ssh {host} systemctl restart etcd'; {name} is the member's name",
 };
 
+const sshCommandFlag: Flag = {
+  name: "ssh-command",
+  kind: "string",
+  help: "command that runs its arguments as root on another machine, such as 'ssh root@{host}'",
+};
+
 const settingsFlag: Flag = {
   name: "file",
   kind: "string",
@@ -41,8 +47,8 @@ command again to resume it.
       short: "Restarts all members, one at a time",
       long: `Performs a rolling restart, for example after an upgrade. All members must be healthy and caught up. The
 leader transfers leadership first. A restarted member must have the same data as the others before the next
-one is restarted. This machine's member is restarted with systemctl, and the others with --restart-command.
-Without that flag, the command waits for you to restart them.
+one is restarted. This machine's member is restarted with systemctl, and the others through --ssh-command
+or with --restart-command. Without these flags, the command waits for you to restart them.
 
 With --if-changed, it restarts only this machine's member or proxy, and only if its settings or its program have
 changed since it started. Run that on one member's machine at a time.
@@ -59,6 +65,7 @@ changed since it started. Run that on one member's machine at a time.
           help: "restarts only this machine, if it has new settings or a new release",
         },
         settingsFlag,
+        sshCommandFlag,
         restartCommandFlag,
         {
           name: "target-version",
@@ -175,11 +182,7 @@ Every other machine gets a join file for "etcdctl init --from". With --ssh-comma
 `,
       flags: [
         { name: "finish", kind: "bool", help: "takes the last step: members accept only clients with a certificate" },
-        {
-          name: "ssh-command",
-          kind: "string",
-          help: "command that runs its arguments as root on another machine, such as 'ssh root@{host}'",
-        },
+        sshCommandFlag,
         { name: "no-wait", kind: "bool", help: "exits when it has written a join file; a later run continues" },
         settingsFlag,
         caFlag,
