@@ -89,3 +89,13 @@ test("a copy of npm's launcher says that it needs its package", async (t) => {
   assert.match(stderr, /^Cannot start etcdctl: a copy does not find its npm package; /);
   assert.equal(status, 1);
 });
+
+test("the server names the unit's setting if Node dies for lack of executable memory", async (t) => {
+  const lib = await temporaryDirectory(t);
+  await put(join(lib, "etcd"), launcher("etcd", lib));
+  await put(join(lib, "etcd.code"), "");
+  await put(join(lib, "node"), "#!/bin/sh\nkill -TRAP $$\n");
+  const { status, stderr } = run([join(lib, "etcd")]);
+  assert.equal(status, 78);
+  assert.match(stderr, /^Cannot start etcd: .*MemoryDenyWriteExecute=no in the unit\n$/);
+});

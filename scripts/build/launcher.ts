@@ -2,6 +2,17 @@
 import { nodeFlags, nodeVariables, savedVariablePrefix } from "../../src/platform/base/index.ts";
 
 /**
+ * Without executable memory, V8 dies of SIGTRAP before it runs any script, and no file in /proc shows that restriction.
+ * So the server's launcher first starts an empty Node, which takes about 30 ms.
+ */
+const jitCheck = `# shellcheck disable=SC3045
+if [ -z "$APPLIANCE_NODE_OPTIONS" ] && [ "$( (ulimit -c 0; "$lib/node" -e 0 </dev/null; echo "$?") 2>/dev/null)" = 133 ]; then
+  echo "Cannot start etcd: Node.js cannot allocate executable memory; set MemoryDenyWriteExecute=no in the unit" >&2
+  exit 78
+fi
+`;
+
+/**
  * The launcher looks for lib/etcd beside its own directory, and a copy of it falls back to `home`. Only a link or a
  * moved tree costs further processes. Threads: WAL I/O, the backend and DNS lookups share Node's pool, whose four
  * threads are too few when one waits for a slow disk.
@@ -24,7 +35,7 @@ for variable in ${nodeVariables.join(" ")}; do
   eval "[ -z \\"\\\${$variable+set}\\" ] || export ${savedVariablePrefix}$variable=\\"\\$$variable\\""
   unset "$variable"
 done
-[ -z "$APPLIANCE_NODE_OPTIONS" ] || export NODE_OPTIONS="$APPLIANCE_NODE_OPTIONS"
+${program === "etcd" ? jitCheck : ""}[ -z "$APPLIANCE_NODE_OPTIONS" ] || export NODE_OPTIONS="$APPLIANCE_NODE_OPTIONS"
 export UV_THREADPOOL_SIZE="\${UV_THREADPOOL_SIZE:-8}"
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-2}"
 export NODE_COMPILE_CACHE="$lib/compile-cache" NODE_COMPILE_CACHE_PORTABLE=1

@@ -38,6 +38,7 @@ export async function packageContents(options: ContentsOptions): Promise<Entry[]
     completions(options.format),
     Promise.resolve(manualPages(options.epoch)),
     monitoring(),
+    directoryEntries("usr/share/etcd/ansible", join(root, "packaging/ansible"), (name) => name.includes("__pycache__")),
     documents(options),
   ]);
   return parts.flat().sort((a, b) => (a.path < b.path ? -1 : 1));
@@ -53,8 +54,8 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     join(dist, "lib", "etcd"),
     (name) => replaced.has(name) || name.startsWith("compile-cache"),
   );
-  const scripts = ["import-upstream-data", "make-compile-cache", "own-data", "say-restart"].map((name) =>
-    fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755),
+  const scripts = ["import-upstream-data", "make-compile-cache", "own-data", "prepare-host", "say-restart"].map(
+    (name) => fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755),
   );
   const saver = join(root, "packaging/save-bytecode.mjs");
   return [
@@ -92,7 +93,6 @@ const service: Readonly<Record<string, string>> = {
   "usr/lib/systemd/system/etcd-backup@.service": "systemd/etcd-backup@.service",
   "usr/lib/systemd/system/etcd-backup@.timer": "systemd/etcd-backup@.timer",
   "usr/lib/sysusers.d/etcd.conf": "systemd/etcd.sysusers.conf",
-  "usr/lib/tmpfiles.d/etcd.conf": "systemd/etcd.tmpfiles.conf",
   "usr/lib/firewalld/services/etcd-cluster.xml": "packaging/firewalld/etcd-cluster.xml",
   "usr/lib/firewalld/services/etcd-metrics.xml": "packaging/firewalld/etcd-metrics.xml",
 };

@@ -1,9 +1,9 @@
 // Builds a package for Debian and its derivatives, with dpkg-deb.
 import { createHash } from "node:crypto";
-import { chmod, copyFile, mkdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type Entry, writeTree } from "./entries.ts";
-import { type Architecture, findMaintainer, identity, root } from "./identity.ts";
+import { type Entry, readInstallScript, writeTree } from "./entries.ts";
+import { type Architecture, findMaintainer, identity } from "./identity.ts";
 import { requireTools, run } from "./tools.ts";
 
 /** `none` is for tests: xz takes most of the time, and everything else is as in published packages. */
@@ -35,7 +35,6 @@ const depends = [
   "libatomic1 (>= 4.8)",
   "libsystemd0 (>= 209)",
   "systemd | systemd-standalone-sysusers",
-  "systemd | systemd-standalone-tmpfiles",
 ];
 
 /** @param installedKiB size of all files, rounded up */
@@ -82,7 +81,7 @@ export async function buildDeb(options: PackageOptions): Promise<string> {
   };
   for (const [name, text] of Object.entries(texts)) await writeFile(join(control, name), text, { mode: 0o644 });
   for (const name of scripts) {
-    await copyFile(join(root, "packaging", "deb", name), join(control, name));
+    await writeFile(join(control, name), await readInstallScript(`deb/${name}`));
     await chmod(join(control, name), 0o755);
   }
   for (const name of [...Object.keys(texts), ...scripts]) await utimes(join(control, name), epoch, epoch);

@@ -1,6 +1,8 @@
 // The files of a package as data, independent of the packaging tool.
+
 import { chmod, copyFile, mkdir, readdir, readFile, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { root } from "./identity.ts";
 
 export interface Entry {
   /** Without the leading slash. */
@@ -56,4 +58,11 @@ async function finalizeDirectories(directory: string, epoch: number): Promise<vo
   }
   await chmod(directory, 0o755);
   await utimes(directory, epoch, epoch);
+}
+
+/** Reads an install script, with packaging/keep-unit in place of its placeholder. */
+export async function readInstallScript(path: string): Promise<string> {
+  const read = (name: string): Promise<string> => readFile(join(root, "packaging", name), "utf8");
+  const part = await read("keep-unit");
+  return (await read(path)).replace("# @keepUnit@\n", () => part);
 }

@@ -1,4 +1,5 @@
 // Tests the script that imports the data of upstream etcd, on machines with unusual settings.
+
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,6 +11,7 @@ import type { FoundHash } from "../../test/bin/etcdutl/filling.ts";
 import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { requireUpstream } from "../../test/support/upstream.ts";
+import { launcher } from "../build/launcher.ts";
 import { root } from "./identity.ts";
 
 interface Machine {
@@ -40,7 +42,7 @@ function put(path: string, text: string): void {
   chmodSync(path, 0o755);
 }
 
-/** A copy of that member, and the script changed to read the settings from a directory. */
+/** A copy of that member, and a stand-in for systemctl whose unit reads the settings from a directory. */
 function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => string): Machine {
   const at = { dataDir: join(place, "data"), walDir: join(place, "wal") };
   cpSync(directory, place, { recursive: true });
@@ -50,10 +52,17 @@ function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => 
   writeFileSync(etcdConf!, "ETCD_NAME=default\n");
   writeFileSync(defaults!, conf(at));
   mkdirSync(bin!);
-  put(join(bin!, "etcdutl"), `#!/bin/sh\nexec "${ownCommand("etcdutl").join('" "')}" "$@"\n`);
+  put(join(bin!, "etcdctl"), `#!/bin/sh\nexec "${ownCommand("etcdctl").join('" "')}" "$@"\n`);
+  put(join(bin!, "etcd"), launcher("etcd", "/usr/lib/etcd"));
+  const unit = [
+    `ExecStart={ argv[]=${bin}/etcd $DAEMON_ARGS ; ignore_errors=no }`,
+    `WorkingDirectory=${place}`,
+    ...[etcdConf, defaults].map((path) => `EnvironmentFiles=${path} (ignore_errors=yes)`),
+  ];
+  put(join(bin!, "systemctl"), `#!/bin/sh\necho '${unit.join("\n")}'\n`);
   const script = join(place, "import-upstream-data");
   const text = readFileSync(join(root, "packaging/import-upstream-data"), "utf8");
-  put(script, text.replaceAll("/etc/etcd/etcd.conf", etcdConf!).replaceAll("/etc/default/etcd", defaults!));
+  put(script, text.replaceAll("/usr/bin/", `${bin}/`));
   return {
     ...at,
     run() {
@@ -82,6 +91,7 @@ test("data and WAL directories are found through flags and variables, and both o
     ({ dataDir, walDir }) =>
       `ETCD_DATA_DIR=/nowhere\nETCD_WAL_DIR="${walDir}/"\nDAEMON_ARGS="--name default --data-dir ${dataDir}"\n`,
     ({ dataDir, walDir }) => `ETCD_DATA_DIR='${dataDir}'\nDAEMON_ARGS='-wal-dir=/nowhere --wal-dir=${walDir}'\n`,
+    ({ walDir }) => `ETCD_DATA_DIR = "data" \r\nETCD_WAL_DIR=${walDir}\r\n`,
   ];
   for (const [n, conf] of settings.entries()) {
     const machine = machineOf(theirs, join(place, `${n}`), conf);
@@ -103,8 +113,8 @@ test("data are not changed if the settings are unclear", async (t) => {
   if (theirs === undefined) return;
   const place = await temporaryDirectory(t);
   const cases: readonly (readonly [(at: Paths) => string, RegExp])[] = [
-    [() => `DAEMON_ARGS="--config-file /etc/etcd.yml"\n`, /etcd uses a configuration file/],
-    [() => `DAEMON_ARGS="--data-dir data"\n`, /data is not an absolute path/],
+    [() => `DAEMON_ARGS="--config-file /etc/etcd.yml"\n`, /cannot read the configuration file/],
+    [() => "data-dir: data\n", /has YAML/],
     [
       ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/nowhere\n`,
       /cannot import .*, which is unchanged/,

@@ -125,11 +125,12 @@ test("a deb has every file with its owner and mode, and a common date", async (t
     "usr/lib/systemd/system/etcd-backup@.service",
     "usr/lib/systemd/system/etcd-backup@.timer",
     "usr/lib/sysusers.d/etcd.conf",
-    "usr/lib/tmpfiles.d/etcd.conf",
     "usr/lib/firewalld/services/etcd-cluster.xml",
     "usr/lib/firewalld/services/etcd-metrics.xml",
     "usr/share/etcd/prometheus/etcd-alerts.yml",
     "usr/share/etcd/grafana/etcd.json",
+    "usr/share/etcd/ansible/site.yml",
+    "usr/share/etcd/ansible/roles/etcd/library/etcdctl.py",
     "usr/share/man/man1/etcdctl.1.gz",
     "usr/share/man/man1/etcdutl.1.gz",
     "usr/share/man/man5/etcd.conf.5.gz",
@@ -205,7 +206,9 @@ test("shell scripts are plain sh", (t) => {
     ...readdirSync(join(root, "packaging/deb"))
       .filter((name) => name !== "lintian-overrides")
       .map((name) => join(root, "packaging/deb", name)),
-    ...["import-upstream-data", "make-compile-cache", "say-restart"].map((name) => join(root, "packaging", name)),
+    ...["import-upstream-data", "make-compile-cache", "prepare-host", "say-restart"].map((name) =>
+      join(root, "packaging", name),
+    ),
   ];
   assert.equal(scripts.length, 7);
   const recipe = readFileSync(join(root, "packaging/rpm/etcd.spec.in"), "utf8");

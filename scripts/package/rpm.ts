@@ -1,11 +1,11 @@
 // Builds a package for Fedora, RHEL and their derivatives, with rpmbuild. The files already exist: the recipe only
 // packs them.
-import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { PackageOptions } from "./deb.ts";
-import { type Entry, writeTree } from "./entries.ts";
-import { findMaintainer, identity, root } from "./identity.ts";
+import { type Entry, readInstallScript, writeTree } from "./entries.ts";
+import { findMaintainer, identity } from "./identity.ts";
 import { requireTools, run } from "./tools.ts";
 
 const payloads = { xz: "w6.xzdio", none: "w.ufdio" } as const;
@@ -80,7 +80,7 @@ async function buildIn(
   const tree = join(work, "tree");
   await mkdir(tree, { recursive: true });
   await writeTree(tree, entries, epoch);
-  const recipe = await readFile(join(root, "packaging/rpm/etcd.spec.in"), "utf8");
+  const recipe = await readInstallScript("rpm/etcd.spec.in");
   const spec = join(work, "etcd.spec");
   await writeFile(spec, rpmSpec(recipe, entries, epoch));
   const defines = {

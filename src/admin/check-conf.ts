@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { type Finding, nodeFlags } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
 import type { Environment } from "./run-child.ts";
-import { listInstanceVariables } from "./service.ts";
+import { findUnitName, listInstanceVariables } from "./service.ts";
 
 export interface CheckResult {
   readonly startable: boolean;
@@ -21,13 +21,16 @@ const outputBytesMax = 1024 * 1024;
 
 /**
  * @param args - In addition to --check-config; none for the settings of the service.
- * @param variables - The settings to check. Those in `env` are ignored.
+ * @param start.variables - The settings to check. Those in `env` are ignored.
  * @throws {AdminError} if etcd cannot be run
  */
 export async function checkConf(
   args: readonly string[],
   env: Environment,
-  variables: ReadonlyMap<string, string> = new Map(),
+  {
+    variables = new Map(),
+    cwd,
+  }: { readonly variables?: ReadonlyMap<string, string>; readonly cwd?: string | undefined } = {},
 ): Promise<CheckResult> {
   const [program, ...before] = etcdProgram();
   const child = spawn(program, [...before, "--check-config=json", ...args], {
@@ -38,6 +41,7 @@ export async function checkConf(
       // The single executable contains all programs, and this variable selects which one runs.
       APPLIANCE_PROGRAM: "etcd",
     },
+    cwd: cwd !== undefined && existsSync(cwd) ? cwd : undefined,
     stdio: ["ignore", "pipe", "pipe"],
   });
   const [stdout, stderr] = [child.stdout, child.stderr].map((stream) => {
@@ -56,6 +60,11 @@ export async function checkConf(
   } catch {
     throw checkFailure(stderr().trim() || "it printed nothing");
   }
+}
+
+/** Checks the service that reads this settings file, or else the file alone. @throws {AdminError} */
+export function checkMachine(settingsFile: string, env: Environment): Promise<CheckResult> {
+  return checkConf(findUnitName(settingsFile) === "etcd" ? [] : ["--config-file", settingsFile], env);
 }
 
 function checkFailure(reason: string): AdminError {

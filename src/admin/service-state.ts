@@ -2,11 +2,12 @@
 // with the files, so it needs no record of earlier commands, and also notices changes that were made by hand.
 
 import { readFile, readlink } from "node:fs/promises";
-import { readServiceFile, readServiceSettings, splitPair } from "../platform/config/index.ts";
+import { splitPair } from "../platform/config/index.ts";
 import { backupVariablePrefix } from "./backup/settings.ts";
 import { ioFailure } from "./error.ts";
 import { isBootstrapVariable } from "./init/operator-settings.ts";
-import { findUnitName, readUnit, showUnit } from "./service.ts";
+import { findUnitName } from "./service.ts";
+import { MachineConfig } from "./settings/machine-config.ts";
 
 export interface ServiceState {
   readonly unit: string;
@@ -24,25 +25,50 @@ type Variables = ReadonlyMap<string, string>;
 export async function readServiceState(settingsFile: string): Promise<ServiceState | undefined> {
   const unit = findUnitName(settingsFile);
   if (unit === undefined) return undefined;
-  const properties = new Map((await showUnit(unit, ["MainPID", "UnitFileState"])).map(splitPair));
-  const running = await inspectProcess(Number(properties.get("MainPID") ?? 0));
-  const common = { unit, isEnabled: properties.get("UnitFileState") === "enabled" };
+  const config = await MachineConfig.read(settingsFile);
+  const running = await inspectProcess(config);
+  const common = { unit, isEnabled: config.unit.properties?.get("UnitFileState") === "enabled" };
   if (running === undefined) return { ...common, isRunning: false, changedSettings: [], isProgramReplaced: false };
-  const definition = await readUnit(unit);
-  const files = await Promise.all((definition?.files ?? []).map((path) => readServiceFile(path, readFile)));
-  const changedSettings = compareSettings(running.variables, readServiceSettings(files, definition).variables);
-  return { ...common, isRunning: true, changedSettings, isProgramReplaced: running.isReplaced };
+  config.requireReadable();
+  const changedSettings = compareSettings(running.variables, config.service.variables);
+  return { ...common, isRunning: true, changedSettings, isProgramReplaced: running.program.endsWith(" (deleted)") };
 }
 
-async function inspectProcess(pid: number): Promise<{ variables: Variables; isReplaced: boolean } | undefined> {
+export interface RunningProcess {
+  readonly pid: string;
+  readonly program: string;
+  readonly words: readonly string[];
+  readonly variables: Variables;
+  readonly workingDirectory: string;
+}
+
+/** The unit's process; undefined if it has none. @throws {AdminError} */
+export async function inspectProcess({ unit }: MachineConfig): Promise<RunningProcess | undefined> {
   try {
-    const variables = new Map((await readFile(`/proc/${pid}/environ`, "utf8")).split("\0").map(splitPair));
-    return { variables, isReplaced: (await readlink(`/proc/${pid}/exe`)).endsWith(" (deleted)") };
+    const main = unit.properties?.get("MainPID") ?? "0";
+    const pid = (await findEtcdBelow(main)) ?? main;
+    const directory = `/proc/${pid}`;
+    const readList = async (name: string) => (await readFile(`${directory}/${name}`, "utf8")).split("\0").slice(0, -1);
+    return {
+      pid,
+      program: await readlink(`${directory}/exe`),
+      words: (await readList("cmdline")).slice(1),
+      variables: new Map((await readList("environ")).map(splitPair)),
+      workingDirectory: await readlink(`${directory}/cwd`),
+    };
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ESRCH") return undefined;
     throw ioFailure(`cannot inspect the running service: ${message}; run this command as root`, { cause });
   }
+}
+
+/** The main process may be a shell that waits for etcd. */
+async function findEtcdBelow(pid: string): Promise<string | undefined> {
+  const read = (name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, "utf8").catch(() => "");
+  if ((await read("comm")) === "etcd\n") return pid;
+  const children = (await read(`task/${pid}/children`)).match(/\d+/g) ?? [];
+  return (await Promise.all(children.map(findEtcdBelow))).find(Boolean);
 }
 
 function compareSettings(running: Variables, configured: Variables): string[] {

@@ -1,7 +1,13 @@
 // The systemd service of a member.
 import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
-import { parseServiceUnit, type ServiceUnit, serviceFiles } from "../platform/config/index.ts";
+import {
+  parseServiceUnit,
+  parseStringList,
+  type ServiceUnit,
+  serviceFiles,
+  splitPair,
+} from "../platform/config/index.ts";
 import { recordChange } from "./durable-changes.ts";
 import { WaitNotes } from "./waiting.ts";
 
@@ -69,27 +75,58 @@ export async function showUnit(unit: string, properties: readonly string[]): Pro
   return (await systemctl(["show", `--property=${properties.join()}`, unit])).stdout.split("\n");
 }
 
+const unitProperties = `
+  Environment EnvironmentFiles UnsetEnvironment ExecStart NeedDaemonReload UnitFileState ActiveState MainPID
+  User Group SupplementaryGroups DynamicUser WorkingDirectory RootDirectory RootImage
+  ProtectSystem ProtectHome PrivateTmp ReadWritePaths StateDirectory LogsDirectory ConfigurationDirectory
+  MemoryDenyWriteExecute SystemCallFilter SystemCallErrorNumber
+`.match(/\w+/g)!;
+
+/** systemd 239 prints this in place of a variable whose value has a space. */
+export const unprintable = "[unprintable]";
+
 /** The unit with its drop-ins. Undefined if systemd cannot be queried, or has no such unit. */
-export async function readUnit(unit: string): Promise<ServiceUnit | undefined> {
-  return parseServiceUnit(await showUnit(unit, ["Environment", "EnvironmentFiles", "ExecStart"]));
+export async function readUnit(name: string): Promise<ServiceUnit | undefined> {
+  const unit = parseServiceUnit(await showUnit(name, unitProperties));
+  if (!unit?.variables.has(unprintable)) return unit;
+  const bus = "org.freedesktop.systemd1";
+  const label = `${name}.service`.replace(/[^a-z0-9]/gi, (char) => `_${char.charCodeAt(0).toString(16)}`);
+  const args = ["get-property", bus, `/org/freedesktop/systemd1/unit/${label}`, `${bus}.Service`, "Environment"];
+  const list = /^as \d+ (.*)/.exec((await capture("busctl", args)).stdout)?.[1];
+  return list === undefined ? unit : { ...unit, variables: new Map(parseStringList(list).map(splitPair)) };
 }
 
-async function runSystemctl(args: readonly string[]): Promise<void> {
+/** The text of the unit's file, followed by those of its drop-ins. */
+export async function readUnitText(name: string): Promise<string> {
+  return (await systemctl(["cat", name])).stdout;
+}
+
+/** What systemd and the unit's processes have logged last. */
+export async function readJournalTail(name: string): Promise<string> {
+  return (await capture("journalctl", ["--quiet", "--output=cat", "--lines=8", "--unit", name])).stdout.trim();
+}
+
+/** @throws {Error} */
+export async function runSystemctl(args: readonly string[]): Promise<void> {
   const { exitCode, stderr } = await systemctl(args);
   if (exitCode === 0) return recordChange(`systemctl ${args.join(" ")}`);
   throw new Error(`systemctl ${args.join(" ")}: ${stderr.trim() || `exit status ${exitCode}`}`);
 }
 
-interface SystemctlResult {
+interface Captured {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs systemctl. The exit code is 127 if it cannot be started. */
-function systemctl(args: readonly string[]): Promise<SystemctlResult> {
+function systemctl(args: readonly string[]): Promise<Captured> {
+  return capture("systemctl", args);
+}
+
+/** The exit code is 127 if the program cannot be started. */
+function capture(program: string, args: readonly string[]): Promise<Captured> {
   return new Promise((resolve) => {
-    const child = spawn("systemctl", args, { stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
     const texts = { stdout: "", stderr: "" };
     for (const name of ["stdout", "stderr"] as const) {
       child[name].setEncoding("utf8").on("data", (text: string) => {

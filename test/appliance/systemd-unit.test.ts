@@ -55,6 +55,7 @@ test("the template unit differs from etcd.service only in its name and its files
       "Environment=ETCD_NAME=%i ETCD_DATA_DIR=/var/lib/etcd/%i DAEMON_ARGS=",
       "EnvironmentFile=/etc/etcd/%i.conf",
       "Environment=SETTINGS_FILES=/etc/etcd/%i.conf",
+      "Slice=system.slice",
     ],
   );
   assert.deepEqual(

@@ -80,7 +80,7 @@ export function etcdPage(dated: PageDate): string {
       italic("/usr/lib/etcd/import-upstream-data"),
       "Imports the data of a stopped upstream member into the service, and keeps the original.",
     ),
-    item(italic("/usr/share/etcd"), "Alert rules for Prometheus and a dashboard for Grafana."),
+    item(italic("/usr/share/etcd"), "Alert rules for Prometheus, a dashboard for Grafana, and an Ansible playbook."),
     section("Upgrade and removal"),
     paragraph(
       "An upgrade restarts no service. Restart one member at a time, and the next one only when all are healthy:",

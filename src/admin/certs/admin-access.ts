@@ -1,60 +1,129 @@
-// Finds the endpoint, CA bundle and admin certificate with which etcdctl connects to this machine's cluster.
+// How the commands reach this machine's member: its endpoint, the CA bundle and a client certificate.
 
 import { canonicalHost, isWildcard, urlHost } from "../../platform/address/index.ts";
-import { readTrusted } from "../../platform/host/index.ts";
-import { type HostSettings, readHostSettings, readMemberSettings } from "./host-settings.ts";
+import { errorMessage } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import { pathExists, readTrusted } from "../../platform/host/index.ts";
+import { ioFailure } from "../error.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
+import { parseCertificates } from "./holder-files.ts";
+import { certificateDirectory, describeHost, type HostSettings } from "./host-settings.ts";
 import { identityFile } from "./identity-files.ts";
 
-interface AdminAccess {
-  /** The client URL of this machine's member. */
-  readonly endpoint: string;
+export interface LocalTls {
   readonly caFile: string;
-  readonly identityFile: string;
+  /** Absent if the member asks for no certificate. */
+  readonly certFile?: string;
+  readonly keyFile?: string;
+}
+
+export type LocalTlsSettings = Pick<Settings, "name" | "trustedCaFile" | "certFile" | "keyFile"> &
+  Partial<Pick<Settings, "peerCertFile" | "peerKeyFile">>;
+
+const clientAuthUsage = "1.3.6.1.5.5.7.3.2";
+
+/**
+ * Chooses the first certificate that this user can read and that is valid for clients: the identity from the built-in
+ * CA, that of the ETCDCTL_* variables among the member's settings, or one of the member's own.
+ * @returns undefined if the settings name no CA
+ * @throws {AdminError} if there is no such certificate
+ */
+export async function chooseLocalTls(
+  settings: LocalTlsSettings,
+  {
+    identity,
+    variables,
+  }: { readonly identity: "admin" | "backup"; readonly variables?: ReadonlyMap<string, string> | undefined },
+): Promise<LocalTls | undefined> {
+  const caFile = settings.trustedCaFile || variables?.get("ETCDCTL_CACERT");
+  if (!caFile || settings.certFile === "") return undefined;
+  if (settings.trustedCaFile === "") return { caFile };
+  const own = identityFile(identity, settings);
+  const pairs = [
+    [own, own],
+    [variables?.get("ETCDCTL_CERT"), variables?.get("ETCDCTL_KEY")],
+    [settings.certFile, settings.keyFile],
+    [settings.peerCertFile, settings.peerKeyFile],
+  ];
+  let reason = "";
+  for (const [certFile, keyFile] of pairs) {
+    if (!certFile || !keyFile) continue;
+    try {
+      // `readTrusted` is needed because the service account could replace a file with a link to one of root's keys.
+      await readTrusted(keyFile);
+      const usages = parseCertificates(await readTrusted(certFile))[0]?.keyUsage;
+      if (usages?.includes(clientAuthUsage) ?? true) return { caFile, certFile, keyFile };
+      reason = `${certFile} is only for servers`;
+    } catch (error) {
+      reason = `cannot read ${keyFile} or its certificate: ${errorMessage(error)}`;
+    }
+  }
+  const remedy = "run this as the member's account, or set ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY";
+  throw ioFailure(`the member needs a client certificate: ${reason}; ${remedy}`);
+}
+
+export interface AdminAccess {
+  readonly settings: Settings;
+  /** The client URL of this machine's member, with TLS if it has one. */
+  readonly endpoint: string;
+  /** Whether the member also serves etcdctl's default endpoint, without TLS. */
+  readonly hasPlainDefault: boolean;
+  /** An error if the member has TLS, and this user has no certificate for it. */
+  readonly tls: LocalTls | Error | undefined;
+  /** Whether the certificate is the admin identity from the built-in CA. */
+  readonly isAdmin: boolean;
+  /** A source of settings that this user cannot read. */
+  readonly unreadable: string | undefined;
 }
 
 /**
- * Returns undefined if this user cannot read the settings or the admin identity. It also returns undefined unless all
+ * Returns undefined if the settings that this user can read describe no member. It also returns undefined unless all
  * endpoints are HTTPS URLs of members, because other servers use other CAs.
  */
 export async function findAdminAccess(
   settingsFile: string,
   endpoints: readonly string[] | undefined,
 ): Promise<AdminAccess | undefined> {
-  const host = await readHostSettings(settingsFile).catch(() => undefined);
-  const endpoint = host?.clientUrls.find((url) => url.startsWith("https:"));
-  if (host === undefined || endpoint === undefined) return undefined;
-  const caFile = host.files.caBundle[0]!;
-  const file = identityFile("admin", { name: host.name, trustedCaFile: caFile });
-  // `readTrusted` is needed because the service account could replace the file with a link to one of root's keys.
-  const isReadable = await readTrusted(file).then(
-    () => true,
-    () => false,
-  );
-  if (!isReadable || (endpoints !== undefined && !(await areMembers(host, endpoints)))) return undefined;
-  return { endpoint, caFile, identityFile: file };
-}
-
-/** The client URL of this machine's member, if it has no TLS and does not listen at etcdctl's default endpoint. */
-export async function findPlainEndpoint(settingsFile: string): Promise<string | undefined> {
-  const host = await readHostSettings(settingsFile).catch(() => undefined);
-  const hasDefault = host?.settings.listenClientUrls.some(
+  if (endpoints?.some((endpoint) => !endpoint.startsWith("https://") || !URL.canParse(endpoint))) return undefined;
+  const config = await MachineConfig.read(settingsFile);
+  const settings = (await config.resolve()).resolution?.settings;
+  if (settings?.proxy !== "off") return undefined;
+  const host = describeHost(settings, certificateDirectory(settingsFile));
+  const secure = host.clientUrls.find((url) => url.startsWith("https:"));
+  if (endpoints !== undefined && (secure === undefined || !(await areMembers(host, endpoints)))) return undefined;
+  // Files in /run/credentials exist only for the service, so those beside the settings are used instead.
+  const usual = host.files.caBundle[0]!;
+  const files = {
+    ...settings,
+    trustedCaFile: (await pathExists(usual).catch(() => false)) ? usual : settings.trustedCaFile,
+  };
+  const choice = { identity: "admin", variables: config.service.variables } as const;
+  const tls = secure === undefined ? undefined : await chooseLocalTls(files, choice).catch((error: Error) => error);
+  const hasPlainDefault = settings.listenClientUrls.some(
     (url) =>
-      url.kind === "tcp" && url.port === 2379 && (isWildcard(url.host) || /^(localhost|127\.0\.0\.1)$/.test(url.host)),
+      url.scheme === "http" &&
+      url.port === 2379 &&
+      (isWildcard(url.host) || /^(localhost|127\.0\.0\.1)$/.test(url.host)),
   );
-  return hasDefault ? undefined : host?.clientUrls.find((url) => url.startsWith("http:"));
+  const isAdmin = !(tls instanceof Error) && tls?.certFile === identityFile("admin", files);
+  return {
+    settings,
+    endpoint: secure ?? host.clientUrls[0]!,
+    hasPlainDefault,
+    tls,
+    isAdmin,
+    unreadable: config.unreadable[0]?.path,
+  };
 }
 
 /** The client URLs that the members have now, which differ from the settings after an interrupted move. */
-export async function listMemberEndpoints(settingsFile: string): Promise<string[]> {
-  const { members } = await (await import("../known-members.ts")).findKnownMembers(
-    await readMemberSettings(settingsFile),
-  );
+export async function listMemberEndpoints(settings: Settings): Promise<string[]> {
+  const { members } = await (await import("../known-members.ts")).findKnownMembers(settings);
   const urls = members.flatMap(({ clientUrls, isLearner }) => (isLearner ? [] : clientUrls));
   return urls.filter((url) => url.startsWith("https:"));
 }
 
 async function areMembers(host: HostSettings, endpoints: readonly string[]): Promise<boolean> {
-  if (!endpoints.every((endpoint) => endpoint.startsWith("https://") && URL.canParse(endpoint))) return false;
   const configured = new Set(host.members.flatMap(({ hosts }) => hosts.map(canonicalHost)));
   const others = endpoints.map(urlHost).filter((name) => !configured.has(name));
   if (others.length === 0) return true;

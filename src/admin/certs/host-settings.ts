@@ -95,7 +95,9 @@ export async function readMemberSettings(file: string | MachineConfig): Promise<
 
 /** Like `readMemberSettings`, with the source of each value. @throws {AdminError} */
 export async function resolveMemberSettings(file: string | MachineConfig): Promise<RunResolution> {
-  const { errors, resolution } = await (typeof file === "string" ? await MachineConfig.read(file) : file).resolve();
+  const config = typeof file === "string" ? await MachineConfig.read(file) : file;
+  config.requireReadable();
+  const { errors, resolution } = await config.resolve();
   if (resolution === undefined) throw new AdminError(errors[0]!.message);
   return resolution;
 }

@@ -1,10 +1,9 @@
 // Lists certificates, how long they are valid, and what would fail.
 
 import { createFinding, examineCertificateExpiry, type Finding, sortBySeverity } from "../../platform/base/index.ts";
-import { serviceFiles } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { isMachineId, parseSans } from "../../platform/tls/index.ts";
-import { checkConf, tlsFileFlag } from "../check-conf.ts";
+import { checkMachine, tlsFileFlag } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
 import { Ca } from "./ca.ts";
@@ -125,9 +124,8 @@ async function examineHost(
     const remedy = "use etcdctl init --tls for a new cluster, or etcdctl cluster enable-tls for a running one";
     return [createFinding("note", name, { text, remedy })];
   }
-  const args = file === serviceFiles[0] ? [] : ["--config-file", file];
   try {
-    const { findings } = await checkConf(args, env);
+    const { findings } = await checkMachine(file, env);
     return findings.filter(({ about }) => tlsFileFlag.test(about));
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;

@@ -20,7 +20,7 @@ interface Setup extends Task {
 /** Adds the start of the service to the steps, if that is needed. @throws {AdminError} */
 export async function finishSetup(setup: Setup, options: LocalOptions): Promise<Task> {
   const steps = [...setup.steps, ...(await planStart(setup, options))];
-  return steps.length > 0 ? { ...setup, steps } : { title: setup.done, notes: [], steps };
+  return steps.length > 0 ? { ...setup, steps } : { ...setup, title: setup.done, notes: [], steps };
 }
 
 async function planStart({ name, steps, variables }: Setup, options: LocalOptions): Promise<Step[]> {

@@ -147,7 +147,10 @@ export async function findLocalMember(
   settingsFile: string,
   members: readonly MemberReport[],
 ): Promise<LocalMember | undefined> {
-  const settings = await readHostSettings(settingsFile);
+  // A user who cannot read the settings may still manage the cluster, as from any other machine.
+  const settings = await readHostSettings(settingsFile).catch((error: AdminError) => {
+    if (error.kind !== "io") throw error;
+  });
   const member = members.find(({ name }) => name === settings?.name);
   if (settings === undefined || member === undefined) return undefined;
   const isListed = member.clientUrls.some((one) => includesUrl(settings.clientUrls, one));

@@ -81,13 +81,20 @@ test("a running member cannot renew its certificate while those of a join file a
 test("the admin identity is for the members, with TLS, and for no other server", async (t) => {
   const { directory, options } = await createMachine(t);
   const find = (...endpoints: string[]) =>
-    findAdminAccess(options.settingsFile, endpoints.length > 0 ? endpoints : undefined);
+    findAdminAccess(options.settingsFile, endpoints.length > 0 ? endpoints : undefined).then((found) =>
+      found?.isAdmin ? { endpoint: found.endpoint, ...found.tls } : undefined,
+    );
   const pki = join(directory, "pki");
-  const expected = { endpoint: "https://127.0.0.9:2", caFile: `${pki}/ca.crt`, identityFile: `${pki}/m1-admin.pem` };
+  const expected = {
+    endpoint: "https://127.0.0.9:2",
+    caFile: `${pki}/ca.crt`,
+    certFile: `${pki}/m1-admin.pem`,
+    keyFile: `${pki}/m1-admin.pem`,
+  };
   assert.deepEqual(await find(), expected);
   assert.deepEqual(await find("https://localhost:2379"), expected);
   assert.equal(await find("http://127.0.0.9:2"), undefined);
   assert.equal(await find("https://127.0.0.9:2", "https://other.test:2379"), undefined);
-  await rm(expected.identityFile);
+  await rm(expected.certFile);
   assert.equal(await find(), undefined);
 });

@@ -3,9 +3,12 @@
 import { findMachineId } from "../../platform/tls/index.ts";
 import { parseCertificates } from "../certs/holder-files.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
+import { verifyProxy } from "../doctor/verify-host.ts";
 import { AdminError } from "../error.ts";
 import { type ProxyPlan, proxySettings } from "../init/plan.ts";
+import { findUnitName } from "../service.ts";
 import { finishSetup } from "./finish-setup.ts";
+import { planForgetting } from "./former-cluster.ts";
 import type { ProxyJoinFile } from "./join-file.ts";
 import { hasData, rejectOtherMember } from "./local-member.ts";
 import { areCertificatesInstalled, installCertificates } from "./machine-certificates.ts";
@@ -36,10 +39,14 @@ export async function planProxyFromFile(file: ProxyJoinFile, options: SetupOptio
   const steps = [
     ...(lacksCertificates ? [certificates] : []),
     ...(rewrite.isNeeded ? [{ text: `write ${rewrite.path}`, run: rewrite.write }] : []),
+    ...(await planForgetting(file, { ...options, isNew: rewrite.isNeeded })),
   ];
   const variables = [...settings.keys(), ...Object.keys(options.givenSettings)];
   const titles = { title: `Set up this host as ${what}`, done: `this host is already ${what}` };
-  return finishSetup({ ...titles, name, notes: rewrite.notes, steps, variables }, options);
+  const verify = async (): Promise<void> => {
+    if (findUnitName(settingsFile) !== undefined) await verifyProxy(settingsFile, options.waitMs);
+  };
+  return finishSetup({ ...titles, verify, name, notes: rewrite.notes, steps, variables }, options);
 }
 
 export function toProxyPlan(file: ProxyJoinFile, settingsFile: string): ProxyPlan {

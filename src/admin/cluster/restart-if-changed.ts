@@ -1,8 +1,7 @@
 // etcdctl cluster restart --if-changed: brings new settings or a new release into effect on this machine.
 
-import { checkConf } from "../check-conf.ts";
+import { checkMachine } from "../check-conf.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { serviceFile } from "../init/plan.ts";
 import { formatFindings } from "../settings/check-startable.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { startLocalMember } from "./local-member.ts";
@@ -21,7 +20,7 @@ export async function planRestartIfChanged(access: ClusterAccess, options: Local
     const state = service.isRunning ? "runs with its current settings and program" : "is not running";
     return { title: `${service.unit} ${state}`, notes: [], steps: [] };
   }
-  const checked = await checkConf(settingsFile === serviceFile ? [] : ["--config-file", settingsFile], env);
+  const checked = await checkMachine(settingsFile, env);
   if (!checked.startable) {
     throw new AdminError([`${service.unit} could not start with its settings:`, ...formatFindings(checked)].join("\n"));
   }

@@ -12,7 +12,7 @@ import type { Step, Task } from "./steps.ts";
 import { validateVersionChange } from "./versions.ts";
 
 /** Timeout of the initial checks. The cluster should already be healthy. */
-const initialCheckMs = 15_000;
+export const initialCheckMs = 15_000;
 
 interface Context {
   readonly access: ClusterAccess;
@@ -87,7 +87,7 @@ function formatResumeNote({ begunAt }: RestartProgress, done: readonly MemberRep
 }
 
 /** Warns that with one or two voters, a restart loses the quorum and writes wait. */
-function quorumLossNotes(members: readonly MemberReport[]): string[] {
+export function quorumLossNotes(members: readonly MemberReport[]): string[] {
   const voters = members.filter(({ isLearner }) => !isLearner).length;
   if (voters > 2) return [];
   return [`with ${voters} voting member${voters === 1 ? "" : "s"}, writes are blocked during each restart`];
@@ -149,9 +149,9 @@ async function restartOne(member: Running, context: Context & { readonly reporte
 }
 
 /** Learners are left out, because they reject HashKV. @throws {AdminError} if the data differ */
-async function compareData(
+export async function compareData(
   members: readonly MemberReport[],
-  { access, timeoutMs }: Context,
+  { access, timeoutMs }: Pick<Context, "access" | "timeoutMs">,
 ): Promise<string | undefined> {
   const voters = members.filter(({ isLearner }) => !isLearner);
   if (voters.length < 2) return undefined;

@@ -27,6 +27,8 @@ export interface Task {
   readonly steps: readonly Step[];
   /** Further fields for the JSON output. */
   readonly details?: object;
+  /** Checks the result, also if there are no steps. A failure rolls nothing back. @throws {AdminError} */
+  verify?(): Promise<void>;
   /** Runs after all steps have succeeded, to remove the state that an interrupted run resumes from. */
   cleanUp?(): Promise<void>;
 }
@@ -46,8 +48,12 @@ export async function runTask(task: Task, reporter: Reporter): Promise<void> {
       throw stepError(step, error);
     }
   }
-  reporter.info("Done");
-  await task.cleanUp?.();
+  try {
+    await task.verify?.();
+    reporter.info("Done");
+  } finally {
+    await task.cleanUp?.();
+  }
 }
 
 async function rollBack(done: readonly Step[], reporter: Reporter): Promise<void> {

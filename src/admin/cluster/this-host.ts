@@ -15,6 +15,11 @@ export interface HostState {
   /** The IDs in that data, in hex. */
   readonly clusterId?: string;
   readonly memberId?: string;
+  /** Whether that data is still upstream's, and whether upstream runs on it. */
+  readonly isUpstream?: boolean;
+  readonly runsUpstream?: boolean;
+  /** Whether all client URLs of that member have TLS. */
+  readonly requiresTls?: boolean;
   /** Null for a settings file that no unit reads. */
   readonly service: ServiceState | null;
 }
@@ -28,10 +33,23 @@ export async function inspectHost(settingsFile: string): Promise<HostState> {
   const config = await MachineConfig.read(settingsFile);
   const none = { role: "none", name: "", hasData: false, service } as const;
   if (service?.unit !== "etcd" && !(await pathExists(settingsFile))) return none;
-  const { dataDir, name, proxy } = await readMemberSettings(config);
+  const settings = await readMemberSettings(config);
+  const { dataDir, name, proxy } = settings;
   // A member's data takes precedence over --proxy.
   if (await hasData(dataDir, settingsFile)) {
-    return { role: "member", name, hasData: true, ...(await readDataIds(dataDir, settingsFile)), service };
+    const { inspectData } = await import("../data-state.ts");
+    const state = await inspectData(settings).catch(() => "");
+    const requiresTls = settings.advertiseClientUrls.every(({ scheme }) => scheme === "https");
+    return {
+      role: "member",
+      name,
+      hasData: true,
+      isUpstream: state.startsWith("upstream"),
+      runsUpstream: state === "upstream in use",
+      requiresTls,
+      ...(await readDataIds(dataDir, settingsFile)),
+      service,
+    };
   }
   return config.isSetUp ? { role: proxy === "off" ? "member" : "proxy", name, hasData: false, service } : none;
 }

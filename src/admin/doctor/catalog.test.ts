@@ -16,6 +16,7 @@ const codes = `
   quorum-lost quorum-ok server-error server-no-leader server-unreachable tls-verification-disabled versions-mixed
   versions-ok voters-even voters-ok voters-single voters-too-many wal-fsync-ok wal-fsync-slow
   recorder-behind recorder-copy-failed recorder-current recorder-stopped client-memory-high cpu-wait-high
+  admin-locked-out cluster-differs proxy-cluster-differs role-differs settings-unreadable
 `;
 
 test("finding codes are stable", () => {

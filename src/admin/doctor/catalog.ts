@@ -11,8 +11,11 @@ import {
 
 type ClusterEndpoints = { readonly id: string; readonly endpoints: readonly string[] };
 
-const diskRemedy =
-  "use a faster disk (SSD) dedicated to etcd; a slow disk delays every write and causes leader elections";
+/** The latencies include the time in which the server waits for a CPU. */
+const diskRemedy = ({ isCpuStarved }: { isCpuStarved?: boolean }): string =>
+  isCpuStarved
+    ? "first fix its wait for a CPU, which is part of this time; the disk may be fast enough"
+    : "use a faster disk (SSD) dedicated to etcd; a slow disk delays every write and causes leader elections";
 const backupRemedy = (unit: string): string =>
   `run systemctl enable --now ${unit}.timer && systemctl start ${unit}; without systemd, run etcdctl backup daily`;
 
@@ -35,6 +38,10 @@ const silences = {
     text: " (it hangs or is still starting, or its machine cannot be reached)",
     remedy: "check systemctl status etcd on its machine; if it hangs, run systemctl restart etcd",
   },
+  tls: {
+    text: " (it accepts connections, so TLS is the likely cause)",
+    remedy: "run doctor as root on a member, or check the endpoint's scheme, --cacert, --cert and --key",
+  },
   unknown: {
     text: "",
     remedy: "check that it is running (systemctl status etcd) and that the address and certificates are correct",
@@ -47,7 +54,7 @@ export const doctorCatalog = {
   // Findings about a single server.
   ...memberConditionCatalog,
   ...proxyConditionCatalog,
-  "server-unreachable": (p: { reason: string | null; cause: "refused" | "timeout" | null }) => ({
+  "server-unreachable": (p: { reason: string | null; cause: "refused" | "timeout" | "tls" | null }) => ({
     severity: "problem",
     text: `does not respond: ${p.reason ?? "unknown reason"}${silences[p.cause ?? "unknown"].text}`,
     remedy: silences[p.cause ?? "unknown"].remedy,
@@ -85,16 +92,16 @@ export const doctorCatalog = {
     remedy: "run etcdctl defrag on one member at a time to reclaim it",
   }),
   "wal-fsync-ok": (p: { p99Ms: number }) => ({ severity: "fine", text: `WAL fsync p99 is ${p.p99Ms} ms` }),
-  "wal-fsync-slow": (p: { p99Ms: number | null; limitMs: number }) => ({
+  "wal-fsync-slow": (p: { p99Ms: number | null; limitMs: number; isCpuStarved?: boolean }) => ({
     severity: "warning",
     text: `WAL fsync p99 is ${formatP99(p.p99Ms)}; it should be below ${p.limitMs} ms`,
-    remedy: diskRemedy,
+    remedy: diskRemedy(p),
   }),
   "backend-commit-ok": (p: { p99Ms: number }) => ({ severity: "fine", text: `backend commit p99 is ${p.p99Ms} ms` }),
-  "backend-commit-slow": (p: { p99Ms: number | null; limitMs: number }) => ({
+  "backend-commit-slow": (p: { p99Ms: number | null; limitMs: number; isCpuStarved?: boolean }) => ({
     severity: "warning",
     text: `backend commit p99 is ${formatP99(p.p99Ms)}; it should be below ${p.limitMs} ms`,
-    remedy: diskRemedy,
+    remedy: diskRemedy(p),
   }),
   "file-descriptors-high": (p: { open: number; limit: number }) => ({
     severity: "warning",
@@ -125,6 +132,11 @@ export const doctorCatalog = {
     severity: "note",
     text: "the settings could not be checked",
     remedy: "run etcd --check-config",
+  }),
+  "settings-unreadable": (p: { reason: string }) => ({
+    severity: "note",
+    text: `this machine's settings were not checked: ${p.reason}`,
+    remedy: "run doctor as root",
   }),
   "settings-unstartable": (p: { reason: string; remedy: string }) => ({
     severity: "problem",
@@ -232,7 +244,7 @@ export const doctorCatalog = {
   "voters-single": () => ({
     severity: "note",
     text: "only one member: if it fails, the cluster is unavailable",
-    remedy: "add two members (etcdctl member add) to tolerate a failure",
+    remedy: "add two members (etcdctl cluster grow) to tolerate a failure",
   }),
   "voters-even": (p: { voters: number; tolerated: number }) => ({
     severity: "warning",

@@ -16,7 +16,7 @@ const ageHoursMax = 24;
 const about = "backups";
 
 export interface BackupCheck {
-  /** A file, or a directory whose newest file is examined. If empty, `serviceDirectory` is used if it exists. */
+  /** A file, or a directory whose newest file is examined. If empty, that of the backup service, if it is in use. */
   readonly path: string;
   readonly serviceDirectory?: string;
   /** How the user can specify another location, for remedies. */
@@ -27,8 +27,10 @@ export async function examineBackups(
   { path, serviceDirectory = backupDirectoryDefault, setting = "--backup PATH" }: BackupCheck,
   now: Date,
 ): Promise<Finding[]> {
+  const timerLink = `/etc/systemd/system/timers.target.wants/etcd-backup${findInstance(serviceDirectory)}.timer`;
   try {
-    if (path !== "" || (await statIfExists(serviceDirectory))) return await examinePath(path || serviceDirectory, now);
+    const isExpected = path !== "" || (await statIfExists(serviceDirectory)) || (await statIfExists(timerLink));
+    if (isExpected) return await examinePath(path || serviceDirectory, now);
   } catch (error) {
     return [finding("backup-unreadable", about, { reason: errorMessage(error), setting })];
   }

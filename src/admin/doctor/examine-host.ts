@@ -1,4 +1,5 @@
 // Findings about the member or proxy of this machine: its status line, and whether its settings survive a restart.
+
 import { access, constants } from "node:fs/promises";
 import { isIP } from "node:net";
 import {
@@ -12,9 +13,10 @@ import {
   parseUrl,
 } from "../../platform/address/index.ts";
 import type { Finding } from "../../platform/base/index.ts";
-import { type Settings, serviceFiles } from "../../platform/config/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
-import { checkConf } from "../check-conf.ts";
+import { checkMachine } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import { getPeerTls, localPeerUrls, queryPeerState } from "../peer-queries.ts";
 import type { Environment } from "../run-child.ts";
@@ -35,9 +37,9 @@ function isReadable(path: string): Promise<boolean> {
   );
 }
 
-/** Undefined if this user cannot read the settings file. */
+/** Undefined if the settings file does not exist. */
 export async function readLocalHost(file: string, env: Environment): Promise<LocalHost | undefined> {
-  if (!(await isReadable(file))) return undefined;
+  if (!(await pathExists(file).catch(() => true))) return undefined;
   try {
     return { file, env, settings: await readMemberSettings(file) };
   } catch (error) {
@@ -81,14 +83,17 @@ async function examineStatusLine({ file }: LocalHost, remote: readonly Finding[]
 
 async function examineRestart(host: LocalHost, { servers, members = [] }: ClusterFacts): Promise<Finding[]> {
   const { file, env, settings } = host;
-  if (settings instanceof AdminError)
-    return [finding("settings-unstartable", file, { reason: settings.message, remedy: "correct the setting" })];
+  if (settings instanceof AdminError) {
+    const { kind, message: reason } = settings;
+    if (kind === "io") return [finding("settings-unreadable", file, { reason })];
+    return [finding("settings-unstartable", file, { reason, remedy: "correct the setting" })];
+  }
   const toAddress = (url: string): string => JSON.stringify(parseDialAddress(url) ?? url, ["host", "port"]);
   const own = [...listLocalEndpoints(host), ...settings.advertiseClientUrls.map(({ href }) => href)].map(toAddress);
   const server = servers.find((one) => isRunning(one) && own.includes(toAddress(one.endpoint)));
   // The check binds the ports, which could fail a start that is under way. It also needs the service's files.
   if (server === undefined || !(await isReadable(settings.dataDir))) return [];
-  const checked = await checkConf(file === serviceFiles[0] ? [] : ["--config-file", file], env).catch(() => undefined);
+  const checked = await checkMachine(file, env).catch(() => undefined);
   if (checked === undefined) return [finding("settings-unchecked", file)];
   // The server holds its ports, and itself reports an expired certificate.
   const problems = checked.findings.filter(

@@ -222,3 +222,14 @@ test("a member that waits for a CPU more than a quarter of the time is reported"
   };
   assert.deepEqual([examine(0.25), examine(0.7)], [undefined, "waited for a CPU during 70% of the last minute"]);
 });
+
+test("slow fsyncs are not blamed on the disk while the member waits for a CPU", () => {
+  const advise = (ratio: number) => {
+    const buckets = ["0.128", "+Inf"].map((bound) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${bound}"} 500`);
+    const count = "etcd_disk_wal_fsync_duration_seconds_count 500";
+    const metrics = parseMetrics([`etcd_server_cpu_wait_ratio ${ratio}`, count, ...buckets].join("\n"));
+    return examineServer(server({ metrics }), cluster()).find(({ code }) => code === "wal-fsync-slow")!.remedy!;
+  };
+  assert.match(advise(0), /use a faster disk/);
+  assert.match(advise(0.7), /first fix its wait for a CPU/);
+});

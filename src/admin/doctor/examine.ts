@@ -116,21 +116,25 @@ const cpuWaitPercentMax = 25;
 
 function examineMetrics(endpoint: string, metrics: Metrics): Finding[] {
   const findings: Finding[] = [];
+  const waitPercent = Math.round(100 * (metrics.get("etcd_server_cpu_wait_ratio") ?? 0));
+  const starved = waitPercent > cpuWaitPercentMax && { isCpuStarved: true };
   for (const { metric, name, limitMs } of diskLatencies) {
     const seconds = estimateQuantile(metrics, metric, 0.99);
     if (seconds === undefined) continue;
     const p99Ms = seconds * 1_000;
     // Bucket bounds are powers of two in milliseconds, so the first one above the limit still counts as within it.
     if (p99Ms <= limitMs * 2) findings.push(finding(`${name}-ok`, endpoint, { p99Ms }));
-    else findings.push(finding(`${name}-slow`, endpoint, { p99Ms: Number.isFinite(p99Ms) ? p99Ms : null, limitMs }));
+    else
+      findings.push(
+        finding(`${name}-slow`, endpoint, { p99Ms: Number.isFinite(p99Ms) ? p99Ms : null, limitMs, ...starved }),
+      );
   }
   const open = metrics.get("process_open_fds");
   const openMax = metrics.get("process_max_fds");
   if (open !== undefined && openMax !== undefined && open > openMax * openFilesShareMax) {
     findings.push(finding("file-descriptors-high", endpoint, { open, limit: openMax }));
   }
-  const waitPercent = Math.round(100 * (metrics.get("etcd_server_cpu_wait_ratio") ?? 0));
-  if (waitPercent > cpuWaitPercentMax) findings.push(finding("cpu-wait-high", endpoint, { waitPercent }));
+  if (starved) findings.push(finding("cpu-wait-high", endpoint, { waitPercent }));
   return [...findings, ...examineClientMemory(endpoint, metrics)];
 }
 

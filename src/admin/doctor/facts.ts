@@ -16,8 +16,8 @@ export interface ServerFacts {
   readonly status: etcdserverpb.StatusResponse | undefined;
   /** Why there is no status. */
   readonly failure: string | undefined;
-  /** How a plain HTTP request failed, if that shows the cause. */
-  readonly silence: "refused" | "timeout" | undefined;
+  /** How the connection failed, if that shows the cause. */
+  readonly silence: "refused" | "timeout" | "tls" | undefined;
   /** The error of a linearizable read; undefined if a quorum has confirmed it. */
   readonly readFailure: string | undefined;
   readonly members: readonly etcdserverpb.Member[] | undefined;

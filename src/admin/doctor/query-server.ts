@@ -1,5 +1,5 @@
 // Everything that doctor requests from one endpoint.
-import { ClientError, formatUpstreamError, parseEndpoint } from "../../client/light/index.ts";
+import { ClientError, type FailedAttempt, formatUpstreamError, parseEndpoint } from "../../client/light/index.ts";
 import {
   type ConditionReport,
   conditionsPath,
@@ -30,8 +30,13 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
   const { clientOptions, options } = connect;
   const get: Get = (path) =>
     fetchPage({ ...clientOptions, endpoints: [endpoint] }, { path, timeoutMs: options.timeoutMs || 5_000 });
+  // A call that cannot connect only times out. The cause is in the errors of its attempts.
+  let tlsFailure: string | undefined;
+  const onFailedAttempt = ({ error }: FailedAttempt): void => {
+    tlsFailure = /(authentication handshake failed|error reading server preface): .*?(?="?$)/.exec(error.message)?.[0];
+  };
   const [{ status, list, readFailure }, page, reported] = await Promise.all([
-    callServer(endpoint, connect),
+    callServer(endpoint, { options, clientOptions: { ...clientOptions, onFailedAttempt } }),
     fetchMetrics(get, now),
     fetchConditions(get).catch(() => ({ conditions: [] }) as Reported),
   ]);
@@ -45,6 +50,7 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
     memberId: isProxy ? undefined : (status.response?.header?.memberId ?? reported.memberId),
     status: status.response,
     failure: status.failure,
+    ...(status.failure && tlsFailure && !page.silence && !page.metrics && { failure: tlsFailure, silence: "tls" }),
     // A member reports the alarm only after a quorum has confirmed the read.
     readFailure: readFailure?.includes(etcdErrors.Corrupt.message) ? undefined : readFailure,
     members: list.response?.members ?? reported.members,

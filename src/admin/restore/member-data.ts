@@ -9,6 +9,7 @@ import { mkdir, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { jsonMarker, type MarkerFile } from "../../platform/base/index.ts";
 import {
+  type Account,
   actAs,
   asOwnerOf,
   checkRemains,
@@ -58,11 +59,14 @@ export interface RestoreNote {
 export class MemberData {
   readonly dataDir: string;
   readonly #location: MemberLocation;
+  readonly #account: Account | undefined;
   readonly #paths: MemberPaths;
   /** A directory on the store's disk, in which the restored data is built. It is set by `prepare`. */
   #storeDisk: string;
 
-  constructor(dataDir: string, walDir: string) {
+  /** @param account - That of the service. The default is the one of the packaged unit. */
+  constructor(dataDir: string, walDir: string, account?: Account) {
+    this.#account = account;
     this.dataDir = resolve(dataDir);
     this.#location = { dataDir: this.dataDir, walDir };
     this.#paths = memberPaths(dataDir, walDir);
@@ -171,7 +175,10 @@ export class MemberData {
     const { gid, uid } = await stat(this.dataDir);
     const owner = await findOwner(this.dataDir);
     const account =
-      owner ?? (uid === 0 ? await resolveAccount({ isService: true }) : await findAccountById({ uid, gid }));
+      owner ??
+      (uid === 0
+        ? (this.#account ?? (await resolveAccount({ isService: true })))
+        : await findAccountById({ uid, gid }));
     await handOver(this.dataDir, { account, names, isDedicated: owner !== undefined });
     for (const path of (await MemberLayout.find(this.#location)).directories) {
       if (!(await pathExists(path))) continue;

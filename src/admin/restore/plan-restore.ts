@@ -1,4 +1,5 @@
 // Plans the restore of this machine's member. Planning does not change the member or its data.
+
 import { basename } from "node:path";
 import type { ClientOptions } from "../../client/light/index.ts";
 import { formatHexId, type ListedMember } from "../../platform/base/index.ts";
@@ -9,6 +10,7 @@ import { AdminError } from "../error.ts";
 import type { KnownMembers } from "../known-members.ts";
 import { getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { findService, findUnitName, type Service } from "../service.ts";
+import { MachineConfig } from "../settings/machine-config.ts";
 import { type AuthEffect, predictAuthEffect } from "./auth-effect.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
 import type { Model } from "./like-member.ts";
@@ -71,7 +73,8 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const { memberFile, settings, members, known, model, chosen, clientOptions } = options;
   const serviceName = options.serviceName ?? findUnitName(memberFile);
   try {
-    const data = new MemberData(settings.dataDir, settings.walDir);
+    const account = await (await MachineConfig.read(memberFile)).findAccount();
+    const data = new MemberData(settings.dataDir, settings.walDir, account);
     const member = new LocalMember(clientOptions, settings);
     const note = await data.note();
     const isWritten = note !== undefined && (await data.isWritten());

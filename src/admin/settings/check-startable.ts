@@ -44,11 +44,10 @@ export async function checkStartable(config: MachineConfig, options: CheckOption
   if (configFile !== undefined) await writeFile(copy, configFile.bytes);
   const redirect = (word: string): string =>
     word.replace(/^--?config-file=/, "") === configFile?.path ? word.slice(0, -configFile.path.length) + copy : word;
-  const checked = await checkConf(
-    argv.map(redirect),
-    env,
-    new Map([...variables].map(([name, value]) => [name, redirect(value)])),
-  );
+  const checked = await checkConf(argv.map(redirect), env, {
+    variables: new Map([...variables].map(([name, value]) => [name, redirect(value)])),
+    cwd: config.unit.workingDirectory,
+  });
   const findings = checked.findings.filter((finding) => !isObsolete(finding));
   const lines = formatFindings({ findings }).map((line) => line.replaceAll(copy, configFile?.path ?? ""));
   if (findings.every(({ severity }) => severity !== "problem")) return lines;

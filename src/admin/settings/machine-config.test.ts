@@ -7,7 +7,12 @@ import { parseServiceUnit } from "../../platform/config/index.ts";
 import { MachineConfig } from "./machine-config.ts";
 
 /** The unit reads the first two files. DIR in the command stands for their directory. */
-async function setUp(t: TestContext, texts: string[], command = "/usr/bin/etcd $DAEMON_ARGS") {
+async function setUp(
+  t: TestContext,
+  texts: string[],
+  command = "/usr/bin/etcd $DAEMON_ARGS",
+  properties: string[] = [],
+) {
   const directory = mkdtempSync(join(tmpdir(), "etcd-config-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const paths = texts.map((_, at) => join(directory, `${at}`));
@@ -15,10 +20,11 @@ async function setUp(t: TestContext, texts: string[], command = "/usr/bin/etcd $
   const unit = parseServiceUnit([
     `ExecStart={ path=/bin/x ; argv[]=${command.replace("DIR", directory)} ; ignore_errors=no ; pid=0 }`,
     'Environment=ETCD_NAME=host "ETCD_DATA_DIR=/two words"',
+    ...properties.map((line) => line.replace("DIR", directory)),
     ...paths.slice(0, 2).map((path) => `EnvironmentFiles=${path} (ignore_errors=yes)`),
   ]);
   const config = await MachineConfig.read(paths[0]!, unit);
-  return { config, paths, read: () => paths.map((path) => readFileSync(path, "utf8")) };
+  return { config, directory, paths, read: () => paths.map((path) => readFileSync(path, "utf8")) };
 }
 
 const changes = new Map([
@@ -89,4 +95,44 @@ test("an edit that the operator has made meanwhile is neither overwritten nor re
   await assert.rejects(edited.write(), /has changed meanwhile/);
   await edited.revert();
   assert.deepEqual(read(), ["ETCD_NAME=mine\n"]);
+});
+
+test("wildcards, UnsetEnvironment= and the working directory apply as in systemd", async (t) => {
+  const texts = ["ETCD_MAX_WALS=1\n", "ETCD_CONFIG_FILE=3\n", "ETCD_WAL_DIR=wal\n", "data-dir: data\n"];
+  const { config, directory } = await setUp(t, texts, undefined, [
+    "EnvironmentFiles=DIR/[2x] (ignore_errors=no)",
+    "UnsetEnvironment=ETCD_MAX_WALS ETCD_NAME=other",
+    "WorkingDirectory=!DIR",
+  ]);
+  const { name, dataDir, walDir, maxWals } = (await config.resolve()).resolution!.settings;
+  assert.deepEqual([name, dataDir, walDir, maxWals], ["host", `${directory}/data`, `${directory}/wal`, 5]);
+});
+
+test("a source that is unreadable or required is not taken as empty", async (t) => {
+  const { config, directory } = await setUp(t, ["#\n"], undefined, [
+    "EnvironmentFiles=DIR (ignore_errors=yes)",
+    "EnvironmentFiles=DIR/gone (ignore_errors=no)",
+    "Environment=[unprintable]",
+  ]);
+  assert.deepEqual(
+    config.unreadable.map(({ path }) => path),
+    ["Environment=", directory],
+  );
+  assert.deepEqual(config.missing, [`${directory}/gone`]);
+  assert.throws(() => config.requireReadable(), /cannot read/);
+});
+
+test("the values that systemd 239 does not print come from D-Bus", async (t) => {
+  const { directory } = await setUp(t, ["#\n"]);
+  const outputs = {
+    systemctl: "ExecStart={ argv[]=/usr/bin/etcd ; ignore_errors=no }\nEnvironment=ETCD_NAME=m1 [unprintable]",
+    busctl: String.raw`as 2 "ETCD_NAME=m1" "ETCD_DATA_DIR=/a \"b\" \303\244"`,
+  };
+  for (const [name, text] of Object.entries(outputs)) {
+    writeFileSync(join(directory, name), `#!/bin/sh\nprintf '%s\\n' '${text}'`, { mode: 0o755 });
+  }
+  t.mock.property(process, "env", { PATH: directory });
+  const config = await MachineConfig.read("/etc/etcd/etcd.conf");
+  assert.equal((await config.resolve()).resolution!.settings.dataDir, '/a "b" ä');
+  assert.deepEqual(config.unreadable, []);
 });

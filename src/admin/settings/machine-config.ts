@@ -1,29 +1,38 @@
-// The settings that etcd really gets on this machine. Besides the file that a command names, they may come from the
-// unit, its drop-ins, further environment files, flags, and a --config-file.
+// How etcd starts on this machine: its program, account, working directory, sandbox and settings. Besides the file that
+// a command names, settings may come from the unit, its drop-ins, further environment files, flags and a --config-file.
 
-import { readFile } from "node:fs/promises";
+import { glob, readFile } from "node:fs/promises";
+import { isAbsolute, join } from "node:path";
 import {
   checkSettings,
   decodeServiceFile,
   describeSource,
+  isYamlFile,
   packagedUnit,
   readServiceSettings,
   redactValue,
+  type ServiceFile,
   type ServiceSettings,
   type ServiceUnit,
   type SettingsCheck,
   scanAssignments,
   settingByVariable,
 } from "../../platform/config/index.ts";
+import { type Account, findUnitAccount, isRoot, pathExists, resolveAccount } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, ioFailure } from "../error.ts";
-import { findUnitName, listInstanceVariables, readUnit } from "../service.ts";
+import { findUnitName, listInstanceVariables, readUnit, unprintable } from "../service.ts";
 import { writeConf } from "./conf-file.ts";
 import { type ConfValues, editConf, parseConf } from "./edit-conf.ts";
 import { shippedConf } from "./shipped-conf.ts";
 
 /** A file with one of these describes the member or proxy. Any other file only tunes it. */
 const identifying = /^ETCD_(NAME|INITIAL_ADVERTISE_PEER_URLS|INITIAL_CLUSTER(_STATE)?|PROXY_ENDPOINTS)$/;
+
+export const computedSettings = {
+  text: "cannot tell which settings the service gets, as a script computes them",
+  remedy: "let its ExecStart= run etcd itself, with the settings in an EnvironmentFile=",
+} as const;
 
 interface SettingsFile {
   readonly path: string;
@@ -32,7 +41,20 @@ interface SettingsFile {
   /** The content after the changes so far. */
   readonly bytes: Buffer;
   readonly readError?: Error;
+  readonly isMissing?: boolean;
   readonly isConfigFile?: boolean;
+}
+
+interface FoundUnit extends ServiceUnit {
+  /** The path of an operator's unit that systemd does not describe to this user. */
+  readonly hiddenAt?: string;
+  /** Absent if etcd is started by hand. */
+  readonly workingDirectory?: string;
+}
+
+interface UnreadableSource {
+  readonly path: string;
+  readonly reason: string;
 }
 
 /**
@@ -40,18 +62,18 @@ interface SettingsFile {
  */
 export class MachineConfig {
   readonly #named: string;
-  readonly #unit: ServiceUnit;
+  readonly #unit: FoundUnit;
   /** From the lowest precedence to the highest. */
   readonly #files: readonly SettingsFile[];
 
   /** @param given - Replaces the unit that systemd reports. */
-  static async read(settingsFile: string, given?: ServiceUnit): Promise<MachineConfig> {
-    const unit = given ?? (await findUnit(settingsFile));
+  static async read(settingsFile: string, given?: FoundUnit): Promise<MachineConfig> {
+    const unit = await expandUnit(given ?? (await findUnit(settingsFile)));
     const files = await Promise.all(unit.files.map(loadFile));
     let configFile: SettingsFile | undefined;
     const { argv, environment } = new MachineConfig(settingsFile, unit, files).service;
     const findConfigFile = async (path: string): Promise<Buffer> => {
-      configFile = { ...(await loadFile(path)), isConfigFile: true };
+      configFile = { ...(await loadFile(locate(path, unit))), isConfigFile: true };
       return Buffer.alloc(0);
     };
     await checkSettings({ argv, env: {}, readFile: findConfigFile }, environment);
@@ -59,17 +81,53 @@ export class MachineConfig {
     return new MachineConfig(settingsFile, unit, configFile === undefined ? others : [...others, configFile]);
   }
 
-  private constructor(named: string, unit: ServiceUnit, files: readonly SettingsFile[]) {
+  private constructor(named: string, unit: FoundUnit, files: readonly SettingsFile[]) {
     [this.#named, this.#unit, this.#files] = [named, unit, files];
   }
 
   /** The variables and arguments of the process. */
   get service(): ServiceSettings {
-    const files = this.#files.filter(({ path }) => this.#unit.files.includes(path));
-    return readServiceSettings(
-      files.map(({ path, bytes }) => decodeServiceFile(path, bytes)),
-      this.#unit,
-    );
+    return readServiceSettings(this.environmentFiles, this.#unit);
+  }
+
+  /** The files of EnvironmentFile= that exist. */
+  get environmentFiles(): ServiceFile[] {
+    return this.#files
+      .filter(({ path, bytes, isMissing }) => this.#unit.files.includes(path) && !(isMissing && bytes.length === 0))
+      .map(({ path, bytes }) => decodeServiceFile(path, bytes));
+  }
+
+  get unit(): FoundUnit {
+    return this.#unit;
+  }
+
+  /** The sources whose settings are unknown. */
+  get unreadable(): UnreadableSource[] {
+    const { hiddenAt, variables } = this.#unit;
+    return [
+      ...(hiddenAt === undefined
+        ? []
+        : [{ path: hiddenAt, reason: "systemd cannot be queried, perhaps for lack of D-Bus" }]),
+      ...(variables.has(unprintable) ? [{ path: "Environment=", reason: "systemd hides a value with a space" }] : []),
+      ...this.#files.flatMap(({ path, readError }) => (readError ? [{ path, reason: readError.message }] : [])),
+    ];
+  }
+
+  /** The environment files that systemd needs for a start, and does not find. */
+  get missing(): string[] {
+    return (this.#unit.requiredFiles ?? []).filter((path) => this.#find(path)?.isMissing);
+  }
+
+  /** The account of the service. Only root can judge another account's permissions, so other users get their own. */
+  async findAccount(): Promise<Account> {
+    if (!isRoot() || this.#unit.properties === undefined) return resolveAccount({ isService: true });
+    return (await findAccountOf(this.#unit)) ?? resolveAccount({ isService: false });
+  }
+
+  /** Throws if a source cannot be read, since it may override any other. */
+  requireReadable(): void {
+    const [source] = this.unreadable;
+    if (source !== undefined) throw ioFailure(`cannot read ${source.path}: ${source.reason}; run this command as root`);
   }
 
   /** The file that describes the member or proxy, or would do so. */
@@ -107,10 +165,20 @@ export class MachineConfig {
     return this.#find(path) !== undefined;
   }
 
-  resolve(): Promise<SettingsCheck> {
+  /** Relative paths in the result are resolved against the unit's working directory. */
+  async resolve(): Promise<SettingsCheck> {
     const { argv, environment } = this.service;
-    const read = async (path: string) => this.changed.find((file) => file.path === path)?.bytes ?? readFile(path);
-    return checkSettings({ argv, env: {}, readFile: read }, environment);
+    const place = (path: string): string => locate(path, this.#unit);
+    const read = async (path: string) =>
+      this.changed.find((file) => file.path === place(path))?.bytes ?? readFile(place(path));
+    const check = await checkSettings({ argv, env: {}, readFile: read }, environment);
+    const { resolution } = check;
+    if (resolution === undefined) return check;
+    const paths = Object.entries(resolution.settings).flatMap(([name, value]) =>
+      /(File|Dir)$/.test(name) && typeof value === "string" ? [[name, place(value)]] : [],
+    );
+    const settings = { ...resolution.settings, ...Object.fromEntries(paths) };
+    return { ...check, resolution: { ...resolution, settings } };
   }
 
   /**
@@ -197,12 +265,9 @@ export class MachineConfig {
 
   /** Throws unless etcd would get these values. */
   async #verify(expected: readonly (readonly [string, string])[]): Promise<MachineConfig> {
-    for (const { path, readError } of this.#files) {
-      if (readError !== undefined) throw ioFailure(`cannot read ${path}: ${readError.message}`);
-    }
+    this.requireReadable();
     if (this.#unit.words === undefined) {
-      const advice = "let its ExecStart= run etcd itself, with the settings in an EnvironmentFile=";
-      throw new AdminError(`cannot tell which settings the service gets, as a script computes them: ${advice}`);
+      throw new AdminError(`${computedSettings.text}: ${computedSettings.remedy}`);
     }
     // Invalid values are left to `etcd --check-config`.
     const provenance = (await this.resolve()).resolution?.provenance;
@@ -223,26 +288,52 @@ export class MachineConfig {
 }
 
 /** A file that no unit reads is passed to etcd with --config-file. */
-async function findUnit(file: string): Promise<ServiceUnit> {
+async function findUnit(file: string): Promise<FoundUnit> {
   const name = findUnitName(file);
-  if (name === "etcd") return (await readUnit(name)) ?? packagedUnit;
-  const instance = name === undefined || isYaml(await loadFile(file)) ? undefined : await readUnit(name);
+  const hasYaml = isYaml(await loadFile(file));
+  const unit = name === undefined || (hasYaml && name !== "etcd") ? undefined : await readUnit(name);
+  if (unit !== undefined) return unit;
+  if (name === "etcd" && !hasYaml) {
+    const hiddenAt = "/etc/systemd/system/etcd.service";
+    const isHidden = !isRoot() && (await pathExists("/run/systemd/system")) && (await pathExists(hiddenAt));
+    return isHidden ? { ...packagedUnit, hiddenAt } : packagedUnit;
+  }
   const variables = new Map(Object.entries(listInstanceVariables(file))).set("FILE", file);
-  return instance ?? { variables, files: [], words: ["--config-file=$FILE"] };
+  return { variables, files: [], words: ["--config-file=$FILE"] };
+}
+
+/** Expands the wildcards of EnvironmentFile=, and the `~` of WorkingDirectory=. */
+async function expandUnit(unit: FoundUnit): Promise<FoundUnit> {
+  if (unit.properties === undefined) return unit;
+  const expand = async (path: string) => (/[*?[]/.test(path) ? (await Array.fromAsync(glob(path))).sort() : [path]);
+  // systemd prints "!" before a directory that may be missing.
+  const named = unit.properties.get("WorkingDirectory")?.replace(/^[-!]/, "");
+  const workingDirectory = (named === "~" ? (await findAccountOf(unit))?.home : named) || "/";
+  return { ...unit, files: (await Promise.all(unit.files.map(expand))).flat(), workingDirectory };
+}
+
+function findAccountOf({ properties }: ServiceUnit): Promise<Account | undefined> {
+  const groups = ["Group", "SupplementaryGroups"].flatMap((name) => properties?.get(name)?.split(" ") ?? []);
+  return findUnitAccount(properties?.get("User") ?? "", groups);
+}
+
+function locate(path: string, { workingDirectory }: FoundUnit): string {
+  return path === "" || isAbsolute(path) || workingDirectory === undefined ? path : join(workingDirectory, path);
 }
 
 async function loadFile(path: string): Promise<SettingsFile> {
   const found = await readFile(path).catch((error: NodeJS.ErrnoException) => error);
-  const bytes = found instanceof Error ? Buffer.alloc(0) : found;
-  return { path, bytes, stored: bytes, ...(found instanceof Error && found.code !== "ENOENT" && { readError: found }) };
+  if (!(found instanceof Error)) return { path, bytes: found, stored: found };
+  const bytes = Buffer.alloc(0);
+  return { path, bytes, stored: bytes, ...(found.code === "ENOENT" ? { isMissing: true } : { readError: found }) };
 }
 
 function isEdited(bytes: Buffer | undefined): boolean {
   return bytes !== undefined && bytes.length > 0 && bytes.toString() !== shippedConf();
 }
 
-function isYaml(file: SettingsFile): boolean {
-  return listVariables([file]).size === 0 && /^(\{|[\w"'-]+ *:)/m.test(decodeServiceFile(file.path, file.bytes).text);
+function isYaml({ path, bytes }: SettingsFile): boolean {
+  return isYamlFile(decodeServiceFile(path, bytes));
 }
 
 function listVariables(files: readonly SettingsFile[]): ConfValues {

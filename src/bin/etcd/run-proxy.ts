@@ -4,7 +4,14 @@ import { mkdir, readFile } from "node:fs/promises";
 import { METHODS } from "node:http";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { type Clock, type Logger, proxyConditionCatalog, sleep, type Timer } from "../../platform/base/index.ts";
+import {
+  type Clock,
+  isMismatch,
+  type Logger,
+  proxyConditionCatalog,
+  sleep,
+  type Timer,
+} from "../../platform/base/index.ts";
 import type { RunResolution, Settings } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import {
@@ -38,6 +45,7 @@ import { listUrls } from "../../server/bootstrap/index.ts";
 import { fetchMembers } from "../../server/peer/index.ts";
 import {
   acceptAt,
+  compareRole,
   describeStart,
   findExposedUrl,
   groupByAddress,
@@ -104,8 +112,8 @@ async function serve(
   const certs = settings.autoRenewCerts ? await import("../../server/certs/index.ts") : undefined;
   const proxy = new ClusterProxy(options, deps);
   exportConditions(metrics.etcd, { catalog: proxyConditionCatalog, list: () => proxy.listConditions() });
-  // Upstream's alert etcdNoLeader also selects proxies. Each condition means that no member with a leader is in reach.
-  metrics.etcd.etcd_server_has_leader.readFrom(() => Number(proxy.listConditions().length === 0));
+  // Upstream's alert etcdNoLeader also selects proxies. Each problem means that no member with a leader is in reach.
+  metrics.etcd.etcd_server_has_leader.readFrom(() => Number(proxy.listConditions().every(isMismatch)));
   const listeners = await listen(settings, { proxy, tls, clock, limiters, sockets });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
@@ -164,9 +172,11 @@ function reportStatus(
 }
 
 function statusLine({ proxy: mode }: Settings, proxy: ClusterProxy): string {
-  const kind = mode === "readonly" ? "read-only proxy" : "proxy";
+  const conditions = proxy.listConditions();
+  const warnings = conditions.filter(isMismatch).map(({ text }) => `WARNING: ${text}`);
+  const kind = [...warnings, mode === "readonly" ? "read-only proxy" : "proxy"].join(", ");
   const { members } = proxy;
-  const [condition] = proxy.listConditions();
+  const condition = conditions.find((one) => !isMismatch(one));
   if (condition !== undefined) return `${kind}, ${condition.text}`;
   return `${kind} to ${members.length} of ${proxy.memberCount} members: ${members.join(", ")}`;
 }
@@ -186,6 +196,7 @@ async function loadProxyOptions(
     clock,
     logger,
     known,
+    mismatches: compareRole(settings, "proxy"),
     id: `etcd-${randomBytes(8).toString("hex")}`,
     isReadonly: settings.proxy === "readonly",
     isLocalOnly: findExposedUrl(settings) === undefined,

@@ -1,20 +1,22 @@
 // The cluster that `etcdctl backup` connects to: that of this machine's member, unless endpoints are given.
+
+import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { BackupTarget } from "../../admin/backup/find-sources.ts";
+import { chooseLocalTls, type LocalTlsSettings } from "../../admin/certs/admin-access.ts";
 import { caFileName } from "../../admin/certs/ca-file.ts";
-import { identityFile } from "../../admin/certs/identity-files.ts";
+import { MachineConfig } from "../../admin/settings/machine-config.ts";
 import type { CliInvocation } from "../../platform/cli/index.ts";
+import { checkSettings } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { type CommandConfig, loadCommandConfig } from "./connection.ts";
+import { writeServiceLine } from "./log-line.ts";
 
 /** Settings of this machine's member; empty if they are not set. */
-interface OwnMember {
-  readonly name: string;
+interface OwnMember extends LocalTlsSettings {
   readonly clientUrls: readonly string[];
   readonly dataDir: string;
-  readonly trustedCaFile: string;
-  readonly certFile: string;
-  readonly keyFile: string;
+  readonly variables?: ReadonlyMap<string, string>;
   readonly portable?: BackupTarget["settings"];
 }
 
@@ -32,20 +34,17 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
     ["endpoints", "discovery-srv"].some(isGiven),
     ["cacert", "cert", "key"].some(isGiven),
   ];
-  const readTarget = async () => {
-    const member = await readOwnMember(invocation);
-    const isOwnMember = !hasEndpoints && member.clientUrls.length > 0;
-    return { member, isOwnMember, tls: isOwnMember && !hasTls ? await chooseCertificate(member) : undefined };
-  };
-  const first = await readTarget();
-  if (first.isOwnMember) flags.set("endpoints", first.member.clientUrls.join());
-  if (first.tls !== undefined) {
-    const { caFile: cacert, certFile: cert, keyFile: key } = first.tls;
-    for (const [flag, path] of Object.entries({ cacert, cert, key })) flags.set(flag, path);
-  }
+  const warn = (line: string): void => writeServiceLine(io, "warn", `warning: ${line}`);
+  const ownUrls = hasEndpoints ? [] : (await readOwnMember(invocation, warn)).clientUrls;
+  if (ownUrls.length > 0) flags.set("endpoints", ownUrls.join());
   const { output, clientOptions, options } = await loadCommandConfig(invocation);
   const findTarget = async (): Promise<BackupTarget> => {
-    const { member, isOwnMember, tls } = await readTarget();
+    const member = await readOwnMember(invocation);
+    const isOwnMember = !hasEndpoints && member.clientUrls.length > 0;
+    const needsTls = isOwnMember && !hasTls && member.clientUrls.some((url) => url.startsWith("https://"));
+    const tls = needsTls
+      ? await chooseLocalTls(member, { identity: "backup", variables: member.variables })
+      : undefined;
     const own = {
       ...(isOwnMember ? { endpoints: member.clientUrls } : {}),
       ...(tls === undefined ? {} : { tls: { ...clientOptions.tls, ...tls } }),
@@ -63,16 +62,30 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
 }
 
 /** Reads the member's settings file. If that is missing, invalid or unreadable, it uses the ETCD_* variables. */
-async function readOwnMember({ flags, io: { env } }: CliInvocation): Promise<OwnMember> {
+async function readOwnMember({ flags, io: { env } }: CliInvocation, warn?: (line: string) => void): Promise<OwnMember> {
   const file = flags.text("member-file");
-  if (file !== "" && (await pathExists(file).catch(() => false))) {
-    const { resolveMemberSettings } = await import("../../admin/certs/host-settings.ts");
+  if (file !== "" && (await pathExists(file).catch(() => true))) {
     const { listPortableSettings } = await import("../../admin/init/operator-settings.ts");
-    const resolution = await resolveMemberSettings(file).catch(() => undefined);
+    const config = await MachineConfig.read(file);
+    // systemd passes the variables of the usual files, even if only root can read them.
+    const isPassed = config.unreadable.length > 0 && Boolean(env.ETCD_ADVERTISE_CLIENT_URLS);
+    const { resolution } = await (isPassed
+      ? checkSettings({ argv: config.service.argv, env, readFile })
+      : config.resolve());
+    for (const { path, reason } of isPassed ? [] : config.unreadable) {
+      const remedy =
+        "run the backup as the member's account, or set ETCDCTL_ENDPOINTS and its TLS files in backup.conf";
+      warn?.(`cannot read ${path}, so the endpoint may be wrong: ${reason}; ${remedy}`);
+    }
     const clientUrls = resolution?.settings.advertiseClientUrls.map(({ href }) => href) ?? [];
     // The default URL suggests that the file is as installed, and that the server was configured in another way.
     if (resolution !== undefined && clientUrls.join() !== "http://localhost:2379") {
-      return { ...resolution.settings, clientUrls, portable: listPortableSettings(resolution) };
+      return {
+        ...resolution.settings,
+        clientUrls,
+        variables: config.service.variables,
+        portable: listPortableSettings(resolution),
+      };
     }
   }
   return {
@@ -83,13 +96,4 @@ async function readOwnMember({ flags, io: { env } }: CliInvocation): Promise<Own
     certFile: env.ETCD_CERT_FILE ?? "",
     keyFile: env.ETCD_KEY_FILE ?? "",
   };
-}
-
-/** The backup identity, or else the member's certificate, which is valid for clients. */
-async function chooseCertificate({ name, clientUrls, trustedCaFile: caFile, certFile, keyFile }: OwnMember) {
-  if (caFile === "" || certFile === "" || !clientUrls.some((url) => url.startsWith("https://"))) return undefined;
-  const identity = identityFile("backup", { name, trustedCaFile: caFile });
-  return (await pathExists(identity))
-    ? { caFile, certFile: identity, keyFile: identity }
-    : { caFile, certFile, keyFile };
 }

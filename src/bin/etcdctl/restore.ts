@@ -1,6 +1,7 @@
 import type { ChosenPoint } from "../../admin/backup/recorded.ts";
 import { formatTime } from "../../admin/backup/revision-at-time.ts";
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
+import { verifyHost } from "../../admin/doctor/verify-host.ts";
 import { describeMembersSource, findKnownMembers } from "../../admin/known-members.ts";
 import type { AuthEffect } from "../../admin/restore/auth-effect.ts";
 import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
@@ -23,6 +24,7 @@ import {
   openOutcome,
 } from "../../platform/cli/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { useAdminIdentity } from "./admin-identity.ts";
 import { clientOptions, prepare } from "./connection.ts";
 import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
@@ -78,6 +80,7 @@ export async function restore(invocation: CliInvocation): Promise<void> {
     reporter.warn(`Warning: ${error.message}. Using this machine's backups; a snapshot file can be given too.`);
     return executeRestore({ ...plan, chosen: await readPoint(invocation) }, options);
   });
+  if (outcome.kind === "healthy") await verifyHost(flags.text("file"));
   reporter.info(describeOutcome(outcome, { plan, memberFile: flags.text("file") }));
   assert("restored" in outcome, "an incomplete restore is an error");
   const { revision, raisedTo, keys } = outcome.restored;
@@ -131,16 +134,10 @@ function readPoint(invocation: CliInvocation): Promise<ChosenPoint> {
   });
 }
 
-/** Connects to this machine's member with its own certificate, unless flags say otherwise. */
-function memberClientOptions(invocation: CliInvocation, settings: Settings): Promise<ClientOptions> {
+async function memberClientOptions(invocation: CliInvocation, settings: Settings): Promise<ClientOptions> {
   const { flags } = invocation;
   const urls = [...settings.advertiseClientUrls, ...settings.listenClientUrls];
-  const hasTlsFlags = ["cacert", "cert", "key"].some((name) => flags.isGiven(name));
-  if (!hasTlsFlags && settings.certFile !== "" && settings.trustedCaFile !== "") {
-    flags.set("cacert", settings.trustedCaFile);
-    flags.set("cert", settings.certFile);
-    flags.set("key", settings.keyFile);
-  }
+  await useAdminIdentity(invocation, {});
   return clientOptions(invocation, flags.isGiven("endpoints") ? flags.list("endpoints") : [urls[0]!.href]);
 }
 

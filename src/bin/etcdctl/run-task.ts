@@ -1,7 +1,8 @@
-// The flow of every cluster command: print the plan, prompt for confirmation, and run the steps.
+// The flow of every cluster command: print the plan, prompt for confirmation, run the steps, and check the result.
 
 import type { TaskOptions } from "../../admin/cluster/options.ts";
 import { runTask, type Task } from "../../admin/cluster/steps.ts";
+import { verifyHost } from "../../admin/doctor/verify-host.ts";
 import type { Reporter } from "../../admin/reporter.ts";
 import {
   badArguments,
@@ -28,7 +29,14 @@ export async function confirmAndRun(invocation: CliInvocation, task: Task): Prom
   for (const note of notes) reporter.info(`Note: ${note}`);
   if (!isDryRun) {
     if (changed && !flags.bool("yes")) await confirm(io, reporter);
-    await runTask(task, reporter);
+    const verify = async (): Promise<void> => {
+      await task.verify?.();
+      // Other commands concern this machine only if they have changed its cluster.
+      const isSetup = invocation.path.some(({ name }) => name === "init" || name === "convert");
+      const endpoints = isSetup || !flags.isGiven("endpoints") ? undefined : flags.list("endpoints");
+      if (flags.find("file") && (isSetup || changed)) await verifyHost(flags.text("file"), endpoints);
+    };
+    await runTask({ ...task, verify }, reporter);
   }
   finish(changed, { summary: title, steps, notes, ...task.details });
 }

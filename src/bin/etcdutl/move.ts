@@ -11,13 +11,12 @@ import {
   memberPaths,
 } from "../../platform/host/index.ts";
 import {
-  acquireDataDir,
   checkImportSource,
   computeOrigin,
   exportMember,
   findDataOwner,
   hasOrigin,
-  importInPlace,
+  importAsOwner,
   importMember,
   isVacant,
   lockExportSource,
@@ -52,13 +51,7 @@ async function convert(location: MemberLocation, invocation: CliInvocation): Pro
     outcome.reporter.info(`Would import ${dataDir}. Nothing was changed: this was a dry run.`);
     return outcome.finish(true, { dataDir });
   }
-  const tools = memberTools(invocation.io);
-  const owner = await findDataOwner(dataDir);
-  if (owner === undefined) await rejectLinksIn(walDir);
-  const { moved, keptAt } = await actAs(owner, async () => {
-    const lock = await acquireDataDir(dataDir, tools);
-    return importInPlace({ ...location, onlyStartable: true }, tools).finally(() => lock.release());
-  });
+  const { moved, keptAt } = await importAsOwner(location, memberTools(invocation.io));
   outcome.reporter.info(describe(`imported ${dataDir}`, moved));
   outcome.reporter.info(`the original is kept at ${keptAt.join(" and ")}`);
   outcome.finish(true, { dataDir, ...toJsonFields(moved), keptAt });

@@ -30,6 +30,13 @@ interface Call {
   readonly settle: (result: Buffer | ClientError) => void;
 }
 
+function explainEarlyClose(socket: Partial<TLSSocket>): string {
+  if (!socket.encrypted) return "; if this port needs TLS, use https:// and certificates, or run as root on a member";
+  // The appliance cannot send an alert for a certificate that it rejects.
+  const hasCertificate = socket.getX509Certificate?.() !== undefined;
+  return hasCertificate ? "; if the server has rejected the client certificate, its log has the reason" : "";
+}
+
 export class Http2Session {
   readonly #options: SessionOptions;
   readonly #connection: Http2ClientConnection;
@@ -37,7 +44,8 @@ export class Http2Session {
   readonly #waiting = new Set<Call>();
   /** Calls with a stream, and the functions that cancel them. */
   readonly #running = new Map<Call, () => void>();
-  readonly #hasCertificate: boolean;
+  /** The likely cause if the server closes the connection before its first frame. */
+  readonly #closeHint: string;
   #isReady = false;
   #isEnded = false;
   #receivedBytes = 0;
@@ -45,7 +53,7 @@ export class Http2Session {
   constructor(socket: Duplex, options: SessionOptions) {
     const { deps } = options;
     this.#options = options;
-    this.#hasCertificate = (socket as Partial<TLSSocket>).getX509Certificate?.() !== undefined;
+    this.#closeHint = explainEarlyClose(socket as Partial<TLSSocket>);
     // Registered first, so that calls fail with the socket's error and not with a reset from the connection.
     socket.on("error", (error: Error) => this.#fail(this.#readError(formatTlsError(error))));
     socket.on("close", () => this.#fail(this.#readError("EOF")));
@@ -103,9 +111,7 @@ export class Http2Session {
 
   #readError(reason: string): string {
     if (this.#isReady) return `error reading from server: ${reason}`;
-    // The appliance cannot send an alert for a certificate that it rejects.
-    const isRejection = this.#hasCertificate && /EOF|ECONNRESET|EPIPE/.test(reason);
-    const hint = isRejection ? "; if the server has rejected the client certificate, its log has the reason" : "";
+    const hint = /EOF|ECONNRESET|EPIPE/.test(reason) ? this.#closeHint : "";
     return `error reading server preface: ${reason}${hint}`;
   }
 

@@ -49,7 +49,29 @@ function adviseOnCorruption({ unchecked }: { unchecked?: readonly string[] }): s
   return `a majority has the same data, but ${unchecked.join(", ")} could not be compared: stop etcd there, run etcdctl alarm disarm, and replace each member that had other data`;
 }
 
+const afreshRemedy =
+  "correct the setting; or, to start afresh without its data, stop etcd, move its data directory away, and start it";
+
+export const mismatchCatalog = {
+  "role-differs": (p: { actual: "member" | "proxy" }) => ({
+    severity: "warning",
+    text: `is a ${p.actual} because of its data directory, although ETCD_PROXY is ${p.actual === "proxy" ? "off" : "on"}`,
+    remedy: afreshRemedy,
+  }),
+  "cluster-differs": (p: { peers: readonly string[] }) => ({
+    severity: "warning",
+    text: `ETCD_INITIAL_CLUSTER lists ${p.peers.join(", ")}, but its data is of a cluster without them`,
+    remedy: afreshRemedy,
+  }),
+} satisfies FindingCatalog;
+
 export const memberConditionCatalog = {
+  ...mismatchCatalog,
+  "admin-locked-out": () => ({
+    severity: "warning",
+    text: "no administrator can log in: none has a password, and --client-cert-auth is off",
+    remedy: "log in with a certificate as the manual's how-to/root-password.md describes",
+  }),
   "server-no-leader": (p: { isIsolated: boolean }) => ({
     severity: "problem",
     text: p.isIsolated ? "has no leader: it is cut off from the other members, which have a quorum" : "has no leader",
@@ -129,6 +151,12 @@ export const memberConditionCatalog = {
 } satisfies FindingCatalog;
 
 export const proxyConditionCatalog = {
+  "role-differs": mismatchCatalog["role-differs"],
+  "proxy-cluster-differs": () => ({
+    severity: "warning",
+    text: "ETCD_PROXY_ENDPOINTS names another cluster than the one that this proxy first joined and still follows",
+    remedy: "correct the setting; or, to switch, stop etcd, delete proxy/cluster in its data directory, and start it",
+  }),
   "proxy-no-members": (p: { reason: "expired" | "rejected" | "unreachable" }) => ({
     severity: "problem",
     text: {
@@ -154,6 +182,11 @@ export function listDataConditions(about: string, { state, detail, remedy, repai
   if (state !== "intact") return [createCondition(`data-${state}`, about, { detail, remedy })];
   if (repairs.length === 0) return [];
   return [createCondition("data-repaired", about, { repairs: repairs.length, reason: repairs.at(-1)!.cause })];
+}
+
+/** Whether the finding means that a server is not what its operator has set up, although it may serve requests. */
+export function isMismatch({ code = "" }: Finding): boolean {
+  return ["role-differs", "cluster-differs", "proxy-cluster-differs", "admin-locked-out"].includes(code);
 }
 
 /** Reports whether the finding means that the member's data cannot be trusted. */

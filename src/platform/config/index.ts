@@ -14,6 +14,7 @@ export { tlsPairs } from "./rules/tls.ts";
 export {
   decodeServiceFile,
   ignoredLineWarnings,
+  isYamlFile,
   readServiceFile,
   readUnitFiles,
   type ServiceFile,

@@ -1,5 +1,5 @@
 // The files that a unit reads with EnvironmentFile=. systemd silently ignores what it cannot read in them.
-import type { ReadFile } from "./readers/config-file.ts";
+import { configFileStyle, type ReadFile } from "./readers/config-file.ts";
 import { ignoredLineAdvice } from "./readers/env-file.ts";
 import { decodeFileText } from "./readers/file-text.ts";
 import type { ConfigWarning } from "./readers/parsed-source.ts";
@@ -26,6 +26,12 @@ export function decodeServiceFile(path: string, bytes: Uint8Array): ServiceFile 
 /** A file that cannot be read counts as empty: the units require none, and some may be readable only by root. */
 export async function readServiceFile(path: string, readFile: ReadFile): Promise<ServiceFile> {
   return decodeServiceFile(path, await readFile(path).catch(() => new Uint8Array()));
+}
+
+/** Whether the file is meant for --config-file. systemd finds no variable in it, and does not complain. */
+export function isYamlFile({ text }: ServiceFile): boolean {
+  const hasVariable = scanAssignments(text).some(({ name }) => /^\w+$/.test(name));
+  return !hasVariable && /^\s*(\{|[\w"'-]+ *:)/m.test(text) && configFileStyle(text) === "yaml";
 }
 
 export interface UnitEnvironment {

@@ -17,6 +17,12 @@ export interface ServiceUnit {
   readonly files: readonly string[];
   /** etcd's arguments before variables are expanded. Undefined if a script computes them. */
   readonly words: readonly string[] | undefined;
+  /** The word of ExecStart= that names etcd, which may be a name to look up in PATH. */
+  readonly program?: string | undefined;
+  /** The files without which systemd does not start the unit. */
+  readonly requiredFiles?: readonly string[];
+  /** What systemd has reported, such as User and ProtectSystem. Absent if it was not queried. */
+  readonly properties?: ReadonlyMap<string, string>;
 }
 
 /** systemd/etcd.service, for where systemd cannot be queried. */
@@ -31,16 +37,35 @@ export function parseServiceUnit(lines: readonly string[]): ServiceUnit | undefi
   const select = (name: string): string[] => lines.map(splitPair).flatMap(([key, text]) => (key === name ? text : []));
   const command = /argv\[\]=(.*?) ; ignore_errors=/.exec(select("ExecStart")[0] ?? "")?.[1];
   if (command === undefined) return undefined;
+  const words = splitWords(command);
+  const start = words.findIndex((word) => /^(etcd|\/.*\/etcd)$/.test(word)) + 1;
+  const toPath = (entry: string): string => entry.replace(/ \(ignore_errors=.*/, "");
+  const files = select("EnvironmentFiles");
   return {
-    variables: new Map(select("Environment").flatMap(splitWords).map(splitPair)),
-    files: select("EnvironmentFiles").map((entry) => entry.replace(/ \(ignore_errors=.*/, "")),
-    words: findArguments(splitWords(command)),
+    variables: new Map(select("Environment").flatMap(parseStringList).map(splitPair)),
+    files: files.map(toPath),
+    requiredFiles: files.filter((entry) => entry.endsWith("=no)")).map(toPath),
+    program: words[start - 1],
+    words: findArguments(words, start),
+    properties: new Map(lines.map(splitPair)),
   };
 }
 
+/** systemctl and busctl print a string with special characters in double quotes, with C's escapes. */
+export function parseStringList(text: string): string[] {
+  const unescaped = (_: string, code: string): string =>
+    code.length === 3 ? String.fromCharCode(Number.parseInt(code, 8)) : ({ n: "\n", t: "\t" }[code] ?? code);
+  // An octal escape stands for one byte of UTF-8.
+  const words = Buffer.from(text)
+    .toString("latin1")
+    .matchAll(/"((?:\\.|[^"\\])*)"|[^ ]+/g);
+  return [...words].map(([word, quoted]) =>
+    Buffer.from(quoted?.replace(/\\([0-7]{3}|.)/g, unescaped) ?? word, "latin1").toString(),
+  );
+}
+
 /** etcd may run behind a shell or a program such as ionice, and a redirection may follow its arguments. */
-function findArguments(command: readonly string[]): string[] | undefined {
-  const start = command.findIndex((word) => /^(etcd|\/.*\/etcd)$/.test(word)) + 1;
+function findArguments(command: readonly string[], start: number): string[] | undefined {
   const end = command.findIndex((word, at) => at >= start && /^\d?[>|&;]/.test(word));
   const words = command.slice(start, end < 0 ? undefined : end);
   const isComputed =
@@ -70,8 +95,12 @@ export function readServiceSettings(files: readonly ServiceFile[], unit: Service
     files.flatMap(({ text, systemdText = text }) => scanAssignments(systemdText)).map((one) => [one.name, one.value]),
   );
   const variables = new Map([...unit.variables, ...assigned]);
+  for (const entry of parseStringList(unit.properties?.get("UnsetEnvironment") ?? "")) {
+    const [name, value] = splitPair(entry);
+    if (entry === name || variables.get(name) === value) variables.set(name, "");
+  }
   const sources = [
-    readEnvironment(Object.fromEntries([...unit.variables].filter(([name]) => !assigned.has(name)))),
+    readEnvironment(Object.fromEntries([...variables].filter(([name]) => !assigned.has(name)))),
     ...files.map(({ path, text, systemdText = text }) => readEnvironmentFile(systemdText, path, "systemd")),
   ];
   const expand = (word: string): string =>

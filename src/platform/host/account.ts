@@ -25,6 +25,24 @@ export async function resolveAccount({ isService }: { readonly isService: boolea
   return findAccount(serviceUser, await readAccountFiles()) ?? own;
 }
 
+/**
+ * Returns the account for a unit's User=, Group= and SupplementaryGroups=, each of which may be a number.
+ * @returns undefined if /etc/passwd does not list the user
+ */
+export async function findUnitAccount(user: string, groups: readonly string[]): Promise<Account | undefined> {
+  const files = await readAccountFiles();
+  const findRow = (text: string, word: string): string[] | undefined =>
+    toRows(text).find(([name, , id]) => word !== "" && (name === word || id === word));
+  const name = findRow(files.passwd, user || "0")?.[0];
+  const account = name === undefined ? undefined : findAccount(name, files);
+  const gids = groups.flatMap((group) => findRow(files.group, group)?.[2] ?? []).map(Number);
+  return account && { ...account, gids: [...account.gids, ...gids] };
+}
+
+function toRows(text: string): string[][] {
+  return text.split("\n").map((line) => line.split(":"));
+}
+
 /** Returns the account that owns a file. If /etc/passwd does not list it, the file's group is its only group. */
 export async function findAccountById({ uid, gid }: Omit<Ownership, "mode">): Promise<Account> {
   const files = await readAccountFiles();
@@ -43,10 +61,9 @@ export function findAccount(
   name: string,
   { passwd, group }: { readonly passwd: string; readonly group: string },
 ): Account | undefined {
-  const rows = (text: string) => text.split("\n").map((line) => line.split(":"));
-  const user = rows(passwd).find(([candidate]) => candidate === name);
+  const user = toRows(passwd).find(([candidate]) => candidate === name);
   if (user === undefined) return undefined;
-  const memberships = rows(group).filter(([, , , members]) => members?.split(",").includes(name));
+  const memberships = toRows(group).filter(([, , , members]) => members?.split(",").includes(name));
   const gids = [user[3], ...memberships.map(([, , gid]) => gid)].map(Number);
   return { name: `user ${name}`, uid: Number(user[2]), gids, home: user[5] };
 }

@@ -2,6 +2,7 @@ import type { Server } from "node:http";
 import type { Duplex } from "node:stream";
 import {
   type Clock,
+  createCondition,
   type Finding,
   type Logger,
   type MemoryBudget,
@@ -35,6 +36,8 @@ export interface ProxyOptions {
   readonly id: string;
   /** If true, writes are rejected. */
   readonly isReadonly: boolean;
+  /** Conditions that were found at the start. */
+  readonly mismatches?: readonly Finding[];
   /** No client listener can be reached from another machine. */
   readonly isLocalOnly?: boolean;
   /** These replace the client URLs in member lists, so that clients which use the list stay on the proxy. */
@@ -93,6 +96,7 @@ export class ClusterProxy {
   readonly #http1: Http1Proxy;
   readonly #metrics: Server;
   readonly #clock: Clock;
+  readonly #mismatches: readonly Finding[];
   readonly #listeners: (() => void)[] = [];
 
   constructor(options: ProxyOptions, deps: ProxyDeps) {
@@ -108,16 +112,21 @@ export class ClusterProxy {
       hidesCertificate: true,
       via: headers.via(undefined),
     };
+    const notify = (): void => {
+      for (const listener of this.#listeners) listener();
+    };
+    const listConditions = (): Finding[] => this.listConditions();
+    this.#mismatches = options.mismatches ?? [];
     const pool = new MemberPool({
       ...shared,
       findObjection: (result, urls) => this.#follower.findObjection(result, urls),
       changed: () => {
         this.#follower.refreshSoon();
-        for (const listener of this.#listeners) listener();
+        notify();
       },
     });
     this.#pool = pool;
-    this.#follower = new ClusterFollower(shared, pool, options.known);
+    this.#follower = new ClusterFollower({ ...shared, onEndpointJudged: notify }, pool, options.known);
     const turns = new Turns(clock);
     const plain = new PlainProxy({
       turns,
@@ -126,12 +135,13 @@ export class ClusterProxy {
       isReadonly,
       access,
       advertisedUrls,
+      listConditions,
       metrics: () => deps.metrics(),
       forwarder: new HttpForwarder({ ...shared, pool }),
       onResponse: (method, status) => deps.onResponse(method, status),
     });
     this.#http1 = new Http1Proxy(plain, deps.onInternalError);
-    const own = ownEndpoints({ pool, metrics: () => deps.metrics() });
+    const own = ownEndpoints({ pool, listConditions, metrics: () => deps.metrics() });
     this.#metrics = http1Server(own, logger, { onInternalError: deps.onInternalError });
     this.#server = new Http2Server({
       clock,
@@ -181,7 +191,8 @@ export class ClusterProxy {
   }
 
   listConditions(): Finding[] {
-    return this.#pool.listConditions();
+    const misdirected = this.#follower.isMisdirected ? [createCondition("proxy-cluster-differs", "proxy")] : [];
+    return [...this.#pool.listConditions(), ...misdirected, ...this.#mismatches];
   }
 
   /** The number of known members, whether reachable or not. */

@@ -20,8 +20,10 @@ const codes = `
   log-output-unusable peers-file-unwritable renewal-inaccessible renewal-read-only
   sandbox-read-only setting-invalid setting-warning settings-file-unreadable socket-not-creatable socket-path-occupied
   socket-path-too-long tls-file-invalid tls-file-unreadable tls-suites-unavailable
+  cluster-differs role-differs sandbox-forbids-jit sandbox-hides sandbox-kills settings-file-missing
+  data-dir-doubtful unit-not-reloaded unit-program-differs unit-settings-computed
 `;
 
 test("finding codes are stable", () => {
-  assert.deepEqual(Object.keys(checkConfigCatalog).sort(), codes.trim().split(/\s+/));
+  assert.deepEqual(Object.keys(checkConfigCatalog).sort(), codes.trim().split(/\s+/).sort());
 });

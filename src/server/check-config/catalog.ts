@@ -1,10 +1,12 @@
 // The findings of `etcd --check-config`, by code. Scripts rely on the codes and parameter names: never change or reuse
 // one.
+import { computedSettings } from "../../admin/settings/machine-config.ts";
 import {
   certificateExpiryCatalog,
   type FindingCatalog,
   findingFactory,
   humanBytes,
+  mismatchCatalog,
 } from "../../platform/base/index.ts";
 import { overlapRemedy } from "../../platform/host/index.ts";
 
@@ -49,6 +51,11 @@ export const checkConfigCatalog = {
     text: p.reason,
     remedy: "run the check as root, or pass other settings: etcd --check-config <flags>",
   }),
+  "settings-file-missing": () => ({
+    severity: "problem",
+    text: "the unit requires this file, which does not exist",
+    remedy: "restore the file, or remove its EnvironmentFile= from the unit",
+  }),
   "limits-file-invalid": (p: { reason: string }) => ({
     severity: "problem",
     text: p.reason,
@@ -63,6 +70,34 @@ export const checkConfigCatalog = {
     severity: "problem",
     text: p.reason,
     remedy: "give jwt a sign-method, and matching keys that the member's user can read",
+  }),
+
+  // The unit.
+  "unit-settings-computed": () => ({ severity: "warning", ...computedSettings }),
+  "unit-not-reloaded": () => ({
+    severity: "warning",
+    text: "its files have changed since systemd read them, and were not checked",
+    remedy: "run systemctl daemon-reload",
+  }),
+  "unit-program-differs": (p: { path: string }) => ({
+    severity: "problem",
+    text: `it starts ${p.path}, which is not the appliance`,
+    remedy: "run /usr/bin/etcdctl cluster convert, or correct its ExecStart=",
+  }),
+  "sandbox-forbids-jit": () => ({
+    severity: "problem",
+    text: "MemoryDenyWriteExecute=yes keeps Node.js from compiling code",
+    remedy: "systemctl edit etcd, and add: [Service] MemoryDenyWriteExecute=no",
+  }),
+  "sandbox-kills": () => ({
+    severity: "warning",
+    text: "SystemCallFilter= kills Node.js if it tries an optional system call, such as pkey_alloc",
+    remedy: "systemctl edit etcd, and add: [Service] SystemCallErrorNumber=EPERM",
+  }),
+  "sandbox-hides": (p: { path: string; line: string }) => ({
+    severity: "problem",
+    text: `the unit hides ${p.path} from the service`,
+    remedy: `systemctl edit etcd, and add: [Service] ${p.line}`,
   }),
 
   // Listeners.
@@ -188,7 +223,7 @@ export const checkConfigCatalog = {
   "data-dir-upstream": (p: { path: string }) => ({
     severity: "problem",
     text: `${p.path} holds a member of upstream etcd`,
-    remedy: "import it with --import-upstream-data or etcdutl import; both keep the original",
+    remedy: "run etcdctl cluster convert, or start with --import-upstream-data; both keep the original",
   }),
   "data-dir-import-pending": (p: { path: string }) => ({
     severity: "fine",
@@ -204,10 +239,15 @@ export const checkConfigCatalog = {
     text: p.message,
     remedy: "run etcdctl restore again",
   }),
-  "data-dir-conflict": (p: { message: string }) => ({
+  "data-dir-conflict": (p: { message: string; remedy: string }) => ({
     severity: "problem",
     text: p.message,
-    remedy: "use the same directory in both places, or move away the one that is no longer needed",
+    remedy: p.remedy,
+  }),
+  "data-dir-doubtful": (p: { message: string; remedy: string }) => ({
+    severity: "warning",
+    text: `the member may have been created by accident: ${p.message}`,
+    remedy: p.remedy,
   }),
   "data-dir-needs-repair": (p: { detail: string; needsOthers: boolean }) => ({
     severity: "warning",
@@ -270,6 +310,7 @@ export const checkConfigCatalog = {
   }),
 
   // Bootstrap.
+  ...mismatchCatalog,
   "bootstrap-proxy": () => ({ severity: "fine", text: "is used by the proxy to discover and refresh the member list" }),
   "bootstrap-ignored": () => ({
     severity: "fine",

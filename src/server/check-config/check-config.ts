@@ -1,18 +1,16 @@
 // `etcd --check-config`: runs every check of the settings that does not need a running server. Leaves nothing behind.
+
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { readUnit } from "../../admin/service.ts";
+import { MachineConfig } from "../../admin/settings/machine-config.ts";
 import { lookupHost } from "../../platform/address/index.ts";
 import { errorMessage, type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {
   checkSettings,
-  decodeServiceFile,
-  packagedUnit,
   type RunResolution,
-  readServiceSettings,
-  type ServiceFile,
   type SettingsCheck,
   type SettingsInput,
+  serviceFiles,
 } from "../../platform/config/index.ts";
 import { type Account, findAccessError, resolveAccount } from "../../platform/host/index.ts";
 import { readLimits } from "../limits-file/index.ts";
@@ -28,6 +26,7 @@ import { examineOutputs } from "./examine-outputs.ts";
 import { examineRenewal, listRenewedDirectories } from "./examine-renewal.ts";
 import { examineSandbox } from "./examine-sandbox.ts";
 import { examineTlsFiles } from "./examine-tls-files.ts";
+import { examineUnit } from "./examine-unit.ts";
 import { errorToFinding, warningToFinding } from "./setting-findings.ts";
 
 /** Timeout for resolving a name, in milliseconds. */
@@ -47,25 +46,22 @@ export async function examineConfig(
   form: "text" | "json",
   input: SettingsInput,
 ): Promise<{ readonly text: string; readonly exitCode: number }> {
-  const unit = checksService(input) ? ((await readUnit("etcd")) ?? packagedUnit) : undefined;
-  const { files, unreadable } = await readServiceFiles(unit?.files ?? [], input);
-  const isService = files.length > 0 || (unit !== undefined && unit !== packagedUnit);
-  const service = isService ? readServiceSettings(files, unit) : undefined;
-  const check =
-    service === undefined
-      ? await checkSettings(input)
-      : await checkSettings({ ...input, argv: service.argv }, service.environment);
-  const machine = check.resolution && (await examineMachine(check.resolution, { files }));
+  const service = checksService(input) ? await findService() : undefined;
+  const check = await (service?.resolve() ?? checkSettings(input));
+  const machine = check.resolution && (await examineMachine(check.resolution, service));
   const role = machine?.isProxy ? "proxy" : "member";
   const findings = sortBySeverity([
-    ...unreadable,
+    ...(service === undefined ? [] : await examineUnit(service)),
     ...check.errors.map(errorToFinding),
     ...check.warnings.map(warningToFinding),
     ...(machine?.findings ?? []),
   ]);
   const problems = findings.filter(({ severity }) => severity === "problem").length;
-  const checked = isService
-    ? `the settings of the etcd service in ${files.map(({ path }) => path).join(" and ") || "its unit"}`
+  const paths = new Set(
+    [...(service?.environmentFiles ?? []), service?.configFile].flatMap((file) => file?.path ?? []),
+  );
+  const checked = service
+    ? `the settings of the etcd service in ${[...paths].join(" and ") || "its unit"}`
     : "the settings of this command line and environment";
   const lines =
     form === "json"
@@ -90,53 +86,54 @@ function checksService({ argv, env }: SettingsInput): boolean {
   return isAlone && !Object.keys(env).some((name) => name.startsWith("ETCD_"));
 }
 
-interface ServiceFiles {
-  readonly files: readonly ServiceFile[];
-  readonly unreadable: readonly Finding[];
-}
-
-async function readServiceFiles(paths: readonly string[], { readFile }: SettingsInput): Promise<ServiceFiles> {
-  const files: ServiceFile[] = [];
-  const unreadable: Finding[] = [];
-  for (const path of paths) {
-    try {
-      files.push(decodeServiceFile(path, await readFile(path)));
-    } catch (error) {
-      const { code, message } = error as NodeJS.ErrnoException;
-      if (code === "ENOENT") continue;
-      unreadable.push(finding("settings-file-unreadable", path, { reason: message }));
-    }
-  }
-  return { files, unreadable };
+/** Undefined if the machine has neither the unit nor its files. */
+async function findService(): Promise<MachineConfig | undefined> {
+  const config = await MachineConfig.read(serviceFiles[0]!);
+  return config.unit.properties || config.environmentFiles.length > 0 || config.isSetUp ? config : undefined;
 }
 
 async function examineMachine(
   resolution: RunResolution,
-  { files }: { readonly files: readonly ServiceFile[] },
+  service: MachineConfig | undefined,
 ): Promise<{ readonly isProxy: boolean; readonly findings: readonly Finding[] }> {
   const { settings } = resolution;
-  const account = await resolveAccount({ isService: files.length > 0 });
+  const account = await (service?.findAccount() ?? resolveAccount({ isService: false }));
   const now = new Date();
   const data = await examineDataDir(settings, account);
   const written = await stat(join(settings.dataDir, "member")).catch(() => undefined);
   const { isProxy, isRunning } = data;
   const usesDiscovery = data.holds === "empty" && !isProxy && settings.discoveryEndpoints.length > 0;
-  const other = data.holds === "empty" && !isProxy ? await findOtherMember(resolution, files) : undefined;
+  const properties = service?.unit.properties;
   const findings = [
-    ...(other === undefined ? [] : [finding("data-dir-conflict", "--data-dir", { message: other.text })]),
+    ...(isProxy ? [] : await examineOtherMember(resolution, data.holds, service)),
     ...(await examineListeners(settings, { account, isRunning, isProxy })),
     ...(await examineTlsFiles(resolution, { account, now, usesDiscovery })),
     ...(await examineRenewal(settings, { account, isProxy })),
     ...(isProxy ? await examineHostUser(settings) : await examineLimits(settings.limitsFile, account)),
     ...(isProxy ? [] : await examineAuthToken(settings.authToken, account)),
-    ...(await examineOutputs(settings, { account, isProxy, isService: files.length > 0 })),
+    ...(await examineOutputs(settings, { account, isProxy, isService: service !== undefined })),
     ...data.findings,
     ...(data.holds === "member" ? await examineMemberData(settings, isRunning) : []),
-    ...(files.length > 0 ? await examineSandbox(settings, listRenewedDirectories(settings, isProxy)) : []),
+    ...(properties ? await examineSandbox(settings, properties, listRenewedDirectories(settings, isProxy)) : []),
     ...(await examineBootstrap(resolution, data.holds, lookupInTime)),
     examineClock(now, written?.mtime),
   ];
   return { isProxy, findings };
+}
+
+async function examineOtherMember(
+  resolution: RunResolution,
+  holds: string | undefined,
+  service: MachineConfig | undefined,
+): Promise<Finding[]> {
+  if (holds !== "empty" && (holds !== "member" || service === undefined)) return [];
+  const directories = service ? [service.unit.workingDirectory ?? ".", "/var/lib/etcd"] : ["."];
+  const other = await findOtherMember(resolution, service?.environmentFiles ?? [], directories).catch(() => undefined);
+  if (other === undefined) return [];
+  const [code, what] =
+    holds === "empty" ? (["data-dir-conflict", "no"] as const) : (["data-dir-doubtful", "a"] as const);
+  const message = `${resolution.settings.dataDir} holds ${what} member, and ${other.evidence}`;
+  return [finding(code, "--data-dir", { message, remedy: other.remedy })];
 }
 
 async function checkReadable(path: string, account: Account): Promise<void> {

@@ -1,6 +1,9 @@
-// How a member without data would find its cluster, as far as this is known without querying other members.
+// How a member without data would find its cluster, and whether existing data contradicts those settings.
+import { findKnownMembers } from "../../admin/known-members.ts";
 import type { Finding } from "../../platform/base/index.ts";
-import { bootstrapError, type LookupHost, type RunResolution } from "../../platform/config/index.ts";
+import { bootstrapError, type LookupHost, type RunResolution, type Settings } from "../../platform/config/index.ts";
+import { pathExists, peersFilePath } from "../../platform/host/index.ts";
+import { compareCluster, compareRole } from "../service/index.ts";
 import { finding } from "./catalog.ts";
 import { errorToFinding } from "./setting-findings.ts";
 
@@ -17,7 +20,8 @@ export async function examineBootstrap(
     return [finding("bootstrap-proxy", settings.proxyEndpoints.length > 0 ? "--proxy-endpoints" : about)];
   }
   if (holds !== "empty") {
-    return [finding("bootstrap-ignored", about)];
+    const mismatches = holds === "member" ? [...compareRole(settings, holds), ...(await examineCluster(settings))] : [];
+    return mismatches.length > 0 ? mismatches : [finding("bootstrap-ignored", about)];
   }
   const discovery = ["discovery", "discoverySrv"] as const;
   if (discovery.some((name) => settings[name] !== "") || settings.discoveryEndpoints.length > 0) {
@@ -26,6 +30,14 @@ export async function examineBootstrap(
   const error = await bootstrapError(resolution, lookup);
   if (error !== undefined) return [errorToFinding(error)];
   return [...(await examineHosts(resolution, lookup)), ...examineMembers(resolution)];
+}
+
+/** Finding the members may open the store, so it is done only if the cluster began as this member alone. */
+async function examineCluster(settings: Settings): Promise<Finding[]> {
+  if (settings.initialCluster.length < 2 || (await pathExists(peersFilePath(settings.dataDir)))) return [];
+  const { isSoleFounder } = await import("../../store/datadir/index.ts");
+  if (!(await isSoleFounder(settings).catch(() => false))) return [];
+  return compareCluster(settings, (await findKnownMembers(settings)).members);
 }
 
 async function examineHosts({ settings }: RunResolution, lookup: LookupHost): Promise<Finding[]> {

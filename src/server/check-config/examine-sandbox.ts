@@ -1,49 +1,39 @@
-// Whether the unit lets the service write to the paths in its settings. The check itself runs outside of the unit.
-import { execFile } from "node:child_process";
 import { realpath } from "node:fs/promises";
 import { resolve } from "node:path";
-import { promisify } from "node:util";
 import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { listPinned } from "../../platform/host/index.ts";
 import { finding } from "./catalog.ts";
 
-const execute = promisify(execFile);
-const properties = [
-  "ProtectSystem",
-  "ReadWritePaths",
-  "StateDirectory",
-  "LogsDirectory",
-  "ConfigurationDirectory",
-  "PrivateTmp",
-];
-
 /** The properties of a systemd unit, by name. */
 type UnitProperties = ReadonlyMap<string, string>;
 
-async function readUnitProperties(unit: string): Promise<UnitProperties | undefined> {
-  try {
-    const { stdout } = await execute("systemctl", ["show", unit, `--property=${properties.join(",")}`]);
-    const lines = stdout.split("\n").filter((line) => line.includes("="));
-    return new Map(lines.map((line) => [line.slice(0, line.indexOf("=")), afterSign(line)]));
-  } catch {
-    return undefined;
-  }
-}
-
-const afterSign = (line: string) => line.slice(line.indexOf("=") + 1);
-
 /** @param renewed - The directories in which certificates renew themselves. */
-export async function examineSandbox(settings: Settings, renewed: readonly string[]): Promise<Finding[]> {
-  const unit = await readUnitProperties("etcd.service");
-  if (unit === undefined) return [];
+export async function examineSandbox(
+  settings: Settings,
+  unit: UnitProperties,
+  renewed: readonly string[],
+): Promise<Finding[]> {
   // The unit's rules apply to the target of a link, unless the unit names that link itself.
   const named = await Promise.all(listWritable(unit).map(followLinks));
   const paths = [settings.dataDir, ...(await listPinned(settings.dataDir).catch(() => []))];
   const isHidden = (path: string): boolean =>
     path !== resolve(settings.dataDir) && !named.some((one) => isIn(path, one));
   const pinned = (await Promise.all(paths.map(followLinks))).filter(isHidden);
-  return examineWritable({ ...settings, pinned, renewed }, unit);
+  return [...examineHidden(settings, unit), ...examineWritable({ ...settings, pinned, renewed }, unit)];
+}
+
+const hidingRules = [
+  { property: "ProtectHome", value: "read-only", names: /(File|Dir)$/, paths: /^\/(home|root)\// },
+  { property: "PrivateTmp", value: "no", names: /Dir$/, paths: /^(\/var)?\/tmp\// },
+];
+
+function examineHidden(settings: Settings, unit: UnitProperties): Finding[] {
+  return hidingRules.flatMap(({ property, value, names, paths }) =>
+    Object.entries(settings)
+      .filter(([name, path]) => unit.get(property) === "yes" && names.test(name) && paths.test(path))
+      .map(([, path]) => finding("sandbox-hides", "etcd.service", { path, line: `${property}=${value}` })),
+  );
 }
 
 function followLinks(path: string): Promise<string> {

@@ -11,6 +11,7 @@ export {
   type TlsDeps,
   tlsAsClient,
 } from "./member-tls.ts";
+export { compareCluster, compareRole } from "./mismatches.ts";
 export { findOtherMember } from "./other-member.ts";
 export { describeStart } from "./start-log.ts";
 export { storeDir } from "./store-dir.ts";

@@ -19,6 +19,7 @@ async function describe(
   try {
     const dirs = { full: join(directory, "full"), empty: join(directory, "empty") };
     await mkdir(join(dirs.full, "member", "store"), { recursive: true });
+    await mkdir(join(directory, "pg1.etcd", "member", "store"), { recursive: true });
     const { argv = [], env = {}, file, unitFile } = given(dirs);
     const resolution = await resolveSettings({
       argv: [...(file === undefined ? [] : ["--config-file=f"]), ...argv],
@@ -27,7 +28,7 @@ async function describe(
     });
     assert.ok(resolution.kind === "run");
     const unitFiles = unitFile === undefined ? [] : [{ path: "/etc/etcd/etcd.conf", text: unitFile }];
-    return (await findOtherMember(resolution, unitFiles))?.text.replaceAll(directory, "");
+    return (await findOtherMember(resolution, unitFiles, [".", directory]))?.evidence.replaceAll(directory, "");
   } finally {
     await rm(directory, { recursive: true });
   }
@@ -35,9 +36,9 @@ async function describe(
 
 test("no member is created while another setting names a directory with one", async () => {
   const inFile = await describe(({ full, empty }) => ({ env: { ETCD_DATA_DIR: full }, file: `data-dir: ${empty}` }));
-  assert.equal(inFile, "/empty holds no member, and /full (from environment ETCD_DATA_DIR) holds one");
+  assert.equal(inFile, "/full (from environment ETCD_DATA_DIR) holds one");
   const byFlag = await describe(({ full, empty }) => ({ argv: [`--data-dir=${empty}`], file: `data-dir: ${full}` }));
-  assert.equal(byFlag, "/empty holds no member, and /full (from file f:1 (data-dir)) holds one");
+  assert.equal(byFlag, "/full (from file f:1 (data-dir)) holds one");
 });
 
 test("a directory is also found in quotes, and in a line that systemd ignores", async () => {
@@ -45,9 +46,9 @@ test("a directory is also found in quotes, and in a line that systemd ignores", 
     env: { ETCD_DATA_DIR: empty },
     unitFile: `export ETCD_DATA_DIR=${full}`,
   }));
-  assert.match(exported ?? "", /^\/empty holds no member, and \/full \(from file .*etcd.conf:1 /);
+  assert.match(exported ?? "", /^\/full \(from file .*etcd.conf:1 /);
   const quoted = await describe(({ full }) => ({ env: { ETCD_DATA_DIR: `"${full}"` } }));
-  assert.match(quoted ?? "", /and \/full \(from environment ETCD_DATA_DIR\) holds one$/);
+  assert.match(quoted ?? "", /^\/full \(from environment ETCD_DATA_DIR\) holds one$/);
 });
 
 test("one directory in several places is fine, and so is an empty one", async () => {
@@ -56,4 +57,21 @@ test("one directory in several places is fine, and so is an empty one", async ()
     undefined,
   );
   assert.equal(await describe(({ empty }) => ({ argv: [`--data-dir=${empty}`] })), undefined);
+});
+
+test("a default or relative directory is also looked for in the working directory of a former unit", async () => {
+  const named = await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, unitFile: "ETCD_NAME=pg1" }));
+  assert.match(named ?? "", /^\/pg1.etcd /);
+  const byUnit = await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty, ETCD_NAME: "pg1" }, unitFile: "" }));
+  assert.match(byUnit ?? "", /^\/pg1.etcd /);
+  const relative = await describe(() => ({ env: { ETCD_DATA_DIR: "full" }, unitFile: "ETCD_DATA_DIR=full" }));
+  assert.match(relative ?? "", /^\/full /);
+});
+
+test("no member is created while a file of variables has YAML that etcd does not get", async () => {
+  const unitFile = "# pg\nname: m1\ninitial-cluster: m1=http://localhost:2380\n";
+  assert.match((await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, unitFile }))) ?? "", /has YAML/);
+  assert.equal(await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, unitFile, file: unitFile })), undefined);
+  const withNote = "Note: ask first\nETCD_NAME=m1\n";
+  assert.equal(await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, unitFile: withNote })), undefined);
 });

@@ -29,6 +29,7 @@ import { describeStart, findOtherMember, openMemberTls, startServer } from "../s
 import { checkDataDir } from "./check-data-dir.ts";
 import { readMachineFacts } from "./conditions/machine-facts.ts";
 import { MemberConditions } from "./conditions/member-conditions.ts";
+import { listMemberMismatches } from "./conditions/member-mismatches.ts";
 import { listTraits, PeerComparison } from "./conditions/peer-comparison.ts";
 import { findClusterFor } from "./find-cluster.ts";
 import { Lifecycle } from "./lifecycle.ts";
@@ -132,8 +133,10 @@ async function openParts(resolution: RunResolution, parts: ProcessParts) {
     throw new Error(`Cannot repair the member: ${settings.dataDir} is empty; mount its disk, or replace the member`);
   }
   const disks = [settings.dataDir, ...(await listPinned(settings.dataDir)), settings.walDir].filter(Boolean);
-  const other = isNew ? await findOtherMember(resolution, unitFiles) : undefined;
-  if (other !== undefined) throw new Error(`Cannot start: ${other.text}: ${other.remedy}`);
+  const directories = [".", ...(parts.environment.env.STATE_DIRECTORY?.split(":") ?? [])];
+  const other = isNew ? await findOtherMember(resolution, unitFiles, directories) : undefined;
+  if (other !== undefined)
+    throw new Error(`Cannot start: ${settings.dataDir} holds no member, and ${other.evidence}: ${other.remedy}`);
   notify.status(isNew ? "looking for the cluster" : "loading");
   const profiler = await startProfiler(settings, clock);
   const traces = await openTraces(settings, { clock, logger: log.logger("tracing") });
@@ -219,6 +222,7 @@ async function serveClients(parts: MemberParts): Promise<void> {
     metrics: metrics.etcd,
     probes,
     readMachine,
+    listMismatches: () => listMemberMismatches(settings, member),
     countClonedProxies: () => listeners.proxyContacts.countCloned(),
   });
   const status = { member, tls, conditions, isReady: () => !lifecycle.isStarting() };

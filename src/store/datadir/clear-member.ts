@@ -1,4 +1,5 @@
 // Finds a member's data, and puts it aside, so that its next start is that of a new member.
+import { hash } from "node:crypto";
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import {
@@ -12,6 +13,7 @@ import {
   replaceMember,
 } from "../../platform/host/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { computeClusterId } from "../membership/index.ts";
 import { salvageMetadata } from "../wal/index.ts";
 import { memberTools, withStoppedMember } from "./data-dir.ts";
 import { exists } from "./new-directory.ts";
@@ -27,6 +29,14 @@ export async function readMemberIds({ dataDir, walDir }: MemberLocation): Promis
   const place = { dir: memberPaths(dataDir, walDir).wal, clock: new RealClock() };
   const metadata = await keepAliveDuring(salvageMetadata(hostDisk(), place));
   return metadata && etcdserverpb.Metadata.decode(metadata);
+}
+
+/** Whether the cluster began with this member alone. A cluster's ID is the hash of its first members' IDs. */
+export async function isSoleFounder(location: MemberLocation): Promise<boolean> {
+  const ids = await readMemberIds(location);
+  return (
+    ids !== undefined && ids.clusterId === computeClusterId([ids.nodeId], (bytes) => hash("sha1", bytes, "buffer"))
+  );
 }
 
 /** @returns the directories in which the data is kept @throws {DataInUseError} */

@@ -388,7 +388,7 @@ interface UpstreamInfo {
 
 /** Advice on importing the data described by `describeUpstreamData`. */
 export function importAdvice(dataDir: string): string {
-  return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-upstream-data`;
+  return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-upstream-data; under systemd, run "etcdctl cluster convert" instead`;
 }
 
 /** Describes the content of the directory, in one line. */

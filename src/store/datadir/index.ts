@@ -1,4 +1,4 @@
-export { clearMember, hasMemberData, readMemberIds } from "./clear-member.ts";
+export { clearMember, hasMemberData, isSoleFounder, readMemberIds } from "./clear-member.ts";
 export { cloneMember } from "./clone-member.ts";
 export { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
 export {
@@ -6,6 +6,7 @@ export {
   type DataDirWait,
   DataInUseError,
   findDataOwner,
+  isFileLocked,
   type MemberTools,
   memberTools,
   rejectLinksIn,
@@ -14,6 +15,7 @@ export {
   withStoppedMember,
 } from "./data-dir.ts";
 export { exportMember, lockExportSource, writeStoreFile } from "./export-member.ts";
+export { importAsOwner } from "./import-as-owner.ts";
 export {
   checkImportSource,
   describeUpstreamData,

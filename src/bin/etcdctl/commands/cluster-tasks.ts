@@ -42,6 +42,28 @@ command again to resume it.
   sharedFlags: stepFlags,
   commands: [
     {
+      name: "convert",
+      operands: "[options]",
+      short: "Replaces this machine's upstream etcd by the appliance",
+      long: `Run it as root after installing the package, on one member at a time. It first compares the running process with
+the next start of etcd.service, and checks the cluster and the free space. Then it stops the member, writes any
+drop-in that the unit needs, imports the data, starts the appliance, and verifies it. The original data is kept.
+`,
+      flags: [
+        { name: "loosen-sandbox", kind: "bool", help: "with --yes, consents to drop-ins that give a unit more rights" },
+        settingsFlag,
+        waitFlag,
+      ],
+      load: async () => (await import("../cluster-convert.ts")).convert,
+    },
+    {
+      name: "import-data",
+      hidden: true,
+      short: "Does the work of /usr/lib/etcd/import-upstream-data",
+      flags: [settingsFlag],
+      load: async () => (await import("../cluster-convert.ts")).importData,
+    },
+    {
       name: "restart",
       operands: "[options]",
       short: "Restarts all members, one at a time",

@@ -9,7 +9,11 @@ type Translations = {
   ) => Pick<ConsoleFinding, "text" | "remedy">;
 };
 
-const diskRemedy = "请为 etcd 单独使用更快的磁盘（SSD）；慢速磁盘会导致领导者丢失，并拖慢每次写入";
+const afreshRemedy = "请更正设置；如需放弃现有数据重新开始，请停止 etcd，移走其数据目录，然后启动";
+const diskRemedy = ({ isCpuStarved }: DoctorParams["wal-fsync-slow"]): string =>
+  isCpuStarved
+    ? "请先解决其等待 CPU 的问题，该时间包含这部分等待；磁盘可能并不慢"
+    : "请为 etcd 单独使用更快的磁盘（SSD）；慢速磁盘会导致领导者丢失，并拖慢每次写入";
 const backupRemedy = (unit: string) =>
   `请运行 systemctl enable --now ${unit}.timer && systemctl start ${unit}；没有 systemd 时，请每天运行 etcdctl backup`;
 
@@ -20,6 +24,10 @@ const silences = {
   timeout: {
     text: "（进程挂起或仍在启动，或其机器不可达）",
     remedy: "请在其机器上查看 systemctl status etcd；如果进程挂起，请运行 systemctl restart etcd",
+  },
+  tls: {
+    text: "（它接受连接，因此原因很可能是 TLS）",
+    remedy: "请在成员的机器上以 root 身份运行 doctor，或检查端点的协议以及 --cacert、--cert 和 --key",
   },
   unknown: { text: "", remedy: "请检查它是否在运行（systemctl status etcd），以及地址和证书是否正确" },
 };
@@ -69,6 +77,23 @@ const translations: Translations = {
     remedy: "请使用 --user 运行 doctor，或设置 ETCDCTL_USER",
   }),
   "service-status": (p) => ({ text: `其状态行为：${p.status}`, remedy: `请查看 journalctl -u ${p.unit}` }),
+  "settings-unreadable": (p) => ({ text: `未检查本机的设置：${p.reason}`, remedy: "请以 root 身份运行 doctor" }),
+  "role-differs": (p) => ({
+    text: `数据目录使它成为${p.actual === "proxy" ? "代理" : "成员"}，这与 ETCD_PROXY 不符`,
+    remedy: afreshRemedy,
+  }),
+  "cluster-differs": (p) => ({
+    text: `ETCD_INITIAL_CLUSTER 列出了 ${p.peers.join("、")}，但其数据所属的集群没有这些成员`,
+    remedy: afreshRemedy,
+  }),
+  "proxy-cluster-differs": () => ({
+    text: "ETCD_PROXY_ENDPOINTS 指向的集群不是该代理最初加入且仍在使用的集群",
+    remedy: "请更正设置；如需切换，请停止 etcd，删除其数据目录中的 proxy/cluster，然后启动",
+  }),
+  "admin-locked-out": () => ({
+    text: "没有管理员能够登录：他们都没有密码，且 --client-cert-auth 未启用",
+    remedy: "请按照手册中的 how-to/root-password.md 使用证书登录",
+  }),
   "settings-unchecked": () => ({ text: "无法检查设置", remedy: "请运行 etcd --check-config" }),
   "settings-unstartable": (p) => ({ text: `下次启动将会失败：${p.reason}`, remedy: `请修正设置：${p.remedy}` }),
   "settings-peer-urls-differ": (p) => ({
@@ -157,11 +182,14 @@ const translations: Translations = {
     remedy: "逐个成员运行 etcdctl defrag 即可释放",
   }),
   "wal-fsync-ok": (p) => ({ text: `WAL fsync 的 p99 ${p99(p.p99Ms)}` }),
-  "wal-fsync-slow": (p) => ({ text: `WAL fsync 的 p99 ${p99(p.p99Ms)}；应低于 ${p.limitMs} ms`, remedy: diskRemedy }),
+  "wal-fsync-slow": (p) => ({
+    text: `WAL fsync 的 p99 ${p99(p.p99Ms)}；应低于 ${p.limitMs} ms`,
+    remedy: diskRemedy(p),
+  }),
   "backend-commit-ok": (p) => ({ text: `后端提交的 p99 ${p99(p.p99Ms)}` }),
   "backend-commit-slow": (p) => ({
     text: `后端提交的 p99 ${p99(p.p99Ms)}；应低于 ${p.limitMs} ms`,
-    remedy: diskRemedy,
+    remedy: diskRemedy(p),
   }),
   "file-descriptors-high": (p) => ({
     text: `已使用 ${p.open} 个文件描述符，上限为 ${p.limit}`,
@@ -249,7 +277,7 @@ const translations: Translations = {
   "voters-ok": (p) => ({ text: `${p.voters} 个投票成员可承受 ${p.tolerated} 个故障` }),
   "voters-single": () => ({
     text: "只有一个成员：如果它出现故障，集群将不可用",
-    remedy: "如需能承受故障的集群，请再添加两个成员（etcdctl member add）",
+    remedy: "如需能承受故障的集群，请再添加两个成员（etcdctl cluster grow）",
   }),
   "voters-even": (p) => ({
     text: `${p.voters} 个投票成员可承受 ${p.tolerated} 个故障，与 ${p.voters - 1} 个成员相同`,

@@ -50,6 +50,7 @@ async function serve(t: TestContext, ...members: (RequestListener | "closed")[])
     headers: new HeaderForwarder("test"),
     turns: new Turns(new RealClock()),
     advertisedUrls: [],
+    listConditions: () => [],
     isReadonly: false,
     onResponse() {},
     access: { hosts: ["*"], corsOrigins: undefined },

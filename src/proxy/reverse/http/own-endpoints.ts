@@ -14,6 +14,7 @@ import type { MemberPool } from "../../core/index.ts";
 
 export interface OwnSource {
   readonly pool: MemberPool;
+  listConditions(): ConditionReport["conditions"];
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
 }
@@ -57,8 +58,8 @@ const endpoints = {
     if (reason !== "") return textResponse(503, `${body}\n`);
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },
-  [conditionsPath]: ({ pool }: OwnSource): HttpResponse =>
-    jsonResponse(200, { role: "proxy", conditions: pool.listConditions() } satisfies ConditionReport),
+  [conditionsPath]: ({ listConditions }: OwnSource): HttpResponse =>
+    jsonResponse(200, { role: "proxy", conditions: listConditions() } satisfies ConditionReport),
   "/livez": (): HttpResponse => textResponse(200, "ok\n"),
   "/readyz": ({ pool }: OwnSource): HttpResponse => {
     const reason = findHealthProblem(pool, false);

@@ -22,6 +22,8 @@ interface FollowerDeps extends BindingDeps, UpstreamDeps {
   queryPeer(url: string): Promise<ListedCluster>;
   readonly endpoints: readonly string[];
   readonly refreshIntervalMs: number;
+  /** Called when `isMisdirected` may have changed. */
+  onEndpointJudged?(): void;
 }
 
 const { searchMs, searchMsMax } = followLimits;
@@ -42,6 +44,8 @@ export class ClusterFollower {
   #seeds: Seeds = { peerUrls: [], clientUrls: [] };
   /** Seeds that are other names of members. They need no visit until the members change. */
   readonly #aliases = new Set<string>();
+  /** The cluster ID that each of `endpoints` has last reported. */
+  readonly #clusterAt = new Map<string, bigint>();
   #timer: Timer | undefined;
   #dueMs = 0;
   #isSearching = false;
@@ -78,8 +82,24 @@ export class ClusterFollower {
     this.#timer?.cancel();
   }
 
+  /** Whether the endpoints of the settings that have responded all belong to another cluster. */
+  get isMisdirected(): boolean {
+    const { clusterId } = this.#binding.known;
+    return clusterId !== undefined && this.#clusterAt.size > 0 && ![...this.#clusterAt.values()].includes(clusterId);
+  }
+
+  #noteCluster({ state }: ProbeResult, urls: readonly string[]): void {
+    const { endpoints, onEndpointJudged } = this.#deps;
+    for (const url of urls) {
+      if (!state?.clusterId || !endpoints.includes(url) || this.#clusterAt.get(url) === state.clusterId) continue;
+      this.#clusterAt.set(url, state.clusterId);
+      onEndpointJudged?.();
+    }
+  }
+
   /** @returns why the member must not be used; undefined if it may */
   findObjection(result: ProbeResult, urls: readonly string[]): string | undefined {
+    this.#noteCluster(result, urls);
     if (result.kind !== "report") {
       // A member may withhold its cluster ID, unless another cluster has listed its URL.
       const isOwn =
@@ -92,7 +112,10 @@ export class ClusterFollower {
     const report = result.state;
     const verdict = this.#binding.judge(report, urls);
     if (verdict.kind === "rejected") return verdict.reason;
-    if (verdict.kind === "replaced") this.#pool.startHistory({ revision: report.revision });
+    if (verdict.kind === "replaced") {
+      this.#clusterAt.clear();
+      this.#pool.startHistory({ revision: report.revision });
+    }
     if (verdict.kind !== "accepted") this.#useMembers(report);
     return undefined;
   }
@@ -212,7 +235,9 @@ export class ClusterFollower {
         ...this.#deps,
         logger: silent,
         changed: () => visit.stop(),
-        findObjection: ({ kind, state }) => {
+        findObjection: (result) => {
+          const { kind, state } = result;
+          this.#noteCluster(result, [url]);
           if (state?.clusterId === this.#binding.known.clusterId) this.#aliases.add(url);
           else if (kind === "report") this.#binding.noteNeighbor(state, [url]);
           return undefined;

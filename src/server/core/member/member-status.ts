@@ -28,7 +28,7 @@ interface MemberStatusDeps {
   /** The version of etcd that the appliance implements, such as `3.7.4`. */
   readonly ownVersion: string;
   readonly cluster: Cluster;
-  readonly state: Pick<LiveState, "backend" | "store">;
+  readonly state: Pick<LiveState, "auth" | "backend" | "store">;
   readonly peers: Pick<Peers, "activeSinceMs" | "findFailure">;
   readonly leadership: Pick<Leadership, "slowness">;
   readonly disk: Pick<DiskState, "fault">;
@@ -86,6 +86,13 @@ export class MemberStatus {
   get apparentVersion(): string {
     const { cluster, ownVersion } = this.#deps;
     return hasReachedTarget(cluster.versions) ? cluster.versions.downgrade.targetVersion : ownVersion;
+  }
+
+  /** Whether authentication is enabled, and no user with the role root has a password. */
+  get lacksAdminPassword(): boolean {
+    const { auth } = this.#deps.state;
+    const mayLogIn = (name: string): boolean => auth.isRoot(name) && !auth.hasNoPassword(name);
+    return auth.isEnabled && !mayLogIn("root") && !auth.userNames().some(mayLogIn);
   }
 
   get downgrade(): Downgrade {

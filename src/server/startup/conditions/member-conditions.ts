@@ -41,6 +41,7 @@ interface ConditionSources {
   readonly metrics: EtcdMetrics;
   readonly probes: Pick<PeerComparison, "list">;
   countClonedProxies?(): number;
+  listMismatches?(): Finding[];
   readMachine(): Promise<MachineFacts>;
 }
 
@@ -68,6 +69,7 @@ export class MemberConditions {
     const certificates = this.#sources.countClonedProxies?.() ?? 0;
     return sortBySeverity([
       ...listDataConditions(name, member.status.dataCondition),
+      ...(this.#sources.listMismatches?.() ?? []),
       ...this.#examineDisk(),
       ...this.#examineAlarms(),
       ...this.#examineNetwork(),

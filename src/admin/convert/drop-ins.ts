@@ -1,0 +1,95 @@
+// The changes that the units need before the appliance can run in them. An installer's own files are never edited.
+
+import { readFile, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Finding } from "../../platform/base/index.ts";
+import { makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
+import { AdminError } from "../error.ts";
+import { readUnit, readUnitText, runSystemctl } from "../service.ts";
+import type { MachineConfig } from "../settings/machine-config.ts";
+import { inspectProgram } from "../settings/program.ts";
+
+export interface DropIn {
+  readonly path: string;
+  readonly lines: readonly string[];
+  /** The lines that give the service more rights. */
+  readonly loosening: readonly string[];
+}
+
+/** For each finding of `etcd --check-config`, the line that fixes it. */
+const sandboxFixes: Readonly<Record<string, (finding: Finding) => string>> = {
+  "sandbox-forbids-jit": () => "MemoryDenyWriteExecute=no",
+  "sandbox-kills": () => "SystemCallErrorNumber=EPERM",
+  "sandbox-hides": ({ params }) => String(params!.line),
+  "sandbox-read-only": ({ about, params }) => {
+    // A log file may be rotated, so it needs its directory.
+    const path = about.endsWith("-dir") ? params!.path : dirname(String(params!.path));
+    return `ReadWritePaths=${JSON.stringify(path).replaceAll("%", "%%")}`;
+  },
+};
+
+export function isFixedByDropIn({ code = "" }: Finding): boolean {
+  return code in sandboxFixes || code === "unit-program-differs";
+}
+
+/** Drop-ins apply in the order of their names, and this one has to follow the override.conf of `systemctl edit`. */
+function dropInPath(unit: string): string {
+  return `/etc/systemd/system/${unit}.service.d/zz-appliance.conf`;
+}
+
+/** @throws {AdminError} */
+export async function planDropIns(config: MachineConfig, findings: readonly Finding[]): Promise<DropIn[]> {
+  const loosening = [...new Set(findings.flatMap((finding) => sandboxFixes[finding.code!]?.(finding) ?? []))];
+  const command = findings.some(({ code }) => code === "unit-program-differs")
+    ? replaceProgram(await readUnitText("etcd"), { from: config.unit.program!, to: await findOwnProgram() })
+    : [];
+  const member = { path: dropInPath("etcd"), lines: [...command, ...loosening], loosening };
+  return [member, ...(await planBackupAccount(config))].filter(({ lines }) => lines.length > 0);
+}
+
+/**
+ * Repeats the unit's ExecStart= with another program. It uses the text, because `systemctl show` loses the quotes.
+ * @throws {AdminError}
+ */
+export function replaceProgram(
+  unitText: string,
+  { from, to }: { readonly from: string; readonly to: string },
+): string[] {
+  const joined = unitText.replace(/^[ \t]*[#;].*\r?\n/gm, "").replace(/[ \t]*\\\r?\n[ \t]*/g, " ");
+  const command = [...joined.matchAll(/^[ \t]*ExecStart[ \t]*=(.*)/gm)].at(-1)?.[1]?.trim() ?? "";
+  const word = new RegExp(`(?<=^[-@:+!]*|[\\s"'])${RegExp.escape(from)}(?=$|[\\s"'])`);
+  if (!word.test(command)) throw new AdminError(`cannot find ${from} in the unit's ExecStart=: change it to ${to}`);
+  return ["ExecStart=", `ExecStart=${command.replace(word, to)}`];
+}
+
+async function findOwnProgram(): Promise<string> {
+  for (const path of ["/usr/bin/etcd", join(dirname(process.execPath), "etcd")]) {
+    if ((await inspectProgram(path)).kind === "appliance") return path;
+  }
+  throw new AdminError("/usr/bin/etcd is not the appliance: install its package first");
+}
+
+/** The backups read the member's settings, certificates and data directory, so they need its account. */
+async function planBackupAccount({ unit: { properties } }: MachineConfig): Promise<DropIn[]> {
+  const user = properties?.get("User") || "root";
+  // Root has no capabilities in these units, but the member may rely on reading the files of other users.
+  const capability = user === "root" ? ["CapabilityBoundingSet=CAP_DAC_READ_SEARCH"] : [];
+  const lines = [`User=${user}`, `Group=${properties?.get("Group") ?? ""}`, ...capability];
+  if (user === "etcd" || (await readUnit("etcd-backup-changes"))?.properties?.get("User") !== "etcd") return [];
+  return ["etcd-backup", "etcd-backup-changes"].map((unit) => ({ path: dropInPath(unit), lines, loosening: lines }));
+}
+
+/** @returns a function that restores the former files */
+export async function writeDropIns(dropIns: readonly DropIn[]): Promise<() => Promise<void>> {
+  const former = await Promise.all(dropIns.map(({ path }) => readFile(path, "utf8").catch(() => "")));
+  const write = async (texts: readonly string[]): Promise<void> => {
+    for (const [at, { path }] of dropIns.entries()) {
+      await makeDurableDirectory(dirname(path), { mode: 0o755 });
+      await (texts[at] ? replaceFile(path, texts[at], { mode: 0o644 }) : rm(path, { force: true }));
+    }
+    await runSystemctl(["daemon-reload"]);
+  };
+  const title = "# Written by etcdctl cluster convert.";
+  await write(dropIns.map(({ lines }, at) => `${[former[at] || title, "[Service]", ...lines].join("\n")}\n`));
+  return () => write(former);
+}
