@@ -16,6 +16,11 @@ test("shellcheck finds no errors in the tests that run on a Debian root", (t) =>
   const files = [
     "boot-machine",
     "checks",
+    "conversion",
+    "extended/installers",
+    "extended/refusals",
+    "install-upstream",
+    "make-certificates",
     "host",
     "in-container",
     "load",

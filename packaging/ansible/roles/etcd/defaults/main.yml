@@ -34,6 +34,12 @@ etcd_host_user: null
 # Allows replacing a running upstream etcd, whose data is imported.
 etcd_adopt: false
 
+# Consents to the drop-ins with which "etcdctl cluster convert" gives a unit more rights.
+etcd_loosen_sandbox: false
+
+# Opens the two ports on a member's host, if firewalld runs there.
+etcd_firewalld: false
+
 # For a cluster without TLS: "start" adds TLS, and "finish" also shuts out the clients that do not use it.
 etcd_tls_move: none
 

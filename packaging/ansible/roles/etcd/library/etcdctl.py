@@ -20,6 +20,7 @@ options:
 
 import base64
 import json
+import os
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -33,13 +34,22 @@ def main():
         },
         supports_check_mode=True,
     )
-    mode = "--dry-run" if module.check_mode else "--yes"
-    command = [module.get_bin_path("etcdctl", required=True), *module.params["argv"], "--write-out=json", mode]
+    # Doctor examines this host, changes nothing, and prints a list, also if its exit code reports a problem.
+    is_doctor = module.params["argv"][0] == "doctor"
+    mode = [] if is_doctor else ["--dry-run" if module.check_mode else "--yes"]
+    # Upstream's etcdctl may come first in PATH.
+    is_packaged = os.path.exists("/usr/lib/etcd/node")
+    program = "/usr/bin/etcdctl" if is_packaged else module.get_bin_path("etcdctl", required=True)
+    command = [program, *module.params["argv"], "--write-out=json", *mode]
     data = base64.b64decode(module.params["input"] or "")
     variables = json.loads(base64.b64decode(module.params["variables"] or "") or "{}")
+    if is_doctor:
+        variables.pop("ETCDCTL_ENDPOINTS", None)
     code, stdout, stderr = module.run_command(
         command, data=data, binary_data=True, expand_user_and_vars=False, environ_update=variables
     )
+    if is_doctor and stdout:
+        module.exit_json(changed=False, findings=json.loads(stdout))
     if code != 0:
         module.fail_json(msg=stderr.strip(), rc=code)
     result = json.loads(stdout)

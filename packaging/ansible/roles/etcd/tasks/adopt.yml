@@ -1,7 +1,9 @@
 ---
-# The running program is searched for Go's marker, because a package may have replaced its file.
+# The running program is searched for upstream's module path, because a package may have replaced its file.
 - name: Look for a running upstream etcd
-  ansible.builtin.shell: grep -qas 'Go buildinf' "/proc/$(systemctl show --property MainPID --value etcd)/exe"
+  ansible.builtin.shell: |
+    program="/proc/$(systemctl show --property MainPID --value etcd)/exe"
+    grep -qas go.etcd.io/bbolt "$program" && ! grep -qas NODE_OPTIONS "$program"
   register: etcd_upstream
   check_mode: false
   changed_when: false

@@ -17,13 +17,17 @@
   ansible.builtin.import_tasks: install.yml
   when: etcd_package | length > 0
 
+- name: Open the members' ports
+  ansible.builtin.include_tasks: firewalld.yml
+  when: etcd_firewalld | bool and etcd_wanted_role == 'member'
+
 - name: Find out what each host is
   ansible.builtin.import_tasks: survey.yml
 
 - name: Manage the cluster
   module_defaults:
     etcdctl:
-      variables: "{{ etcd_etcdctl_environment | to_json | b64encode if etcd_etcdctl_environment else '' }}"
+      variables: "{{ etcd_login }}"
   block:
     # A failure stops all hosts, so that no second member is touched.
     - name: Manage the members
@@ -50,3 +54,10 @@
 - name: Set up the backups
   ansible.builtin.include_tasks: backups.yml
   when: etcd_has_commands and etcd_wanted_role == 'member'
+
+- name: Take the backups that are due
+  ansible.builtin.meta: flush_handlers
+
+- name: Check the result
+  ansible.builtin.include_tasks: verify.yml
+  when: not ansible_check_mode

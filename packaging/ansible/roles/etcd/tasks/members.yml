@@ -1,4 +1,25 @@
 ---
+# Members that are down come first, since a running one is converted only while all are healthy.
+- name: Start the stopped members without waiting for a quorum
+  ansible.builtin.systemd:
+    name: etcd
+    state: started
+    no_block: true
+  when: etcd_adopt | bool and etcd_host.has_data and not etcd_host.is_upstream
+
+- name: Convert the members of upstream etcd that are down
+  ansible.builtin.include_tasks: convert.yml
+  vars:
+    etcd_converted: "{{ inventory_hostname }}"
+  when: etcd_adopt | bool and etcd_host.is_upstream and not etcd_host.runs_upstream
+
+- name: Convert those that run, one at a time
+  ansible.builtin.include_tasks: convert.yml
+  loop: "{{ etcd_survey.members | selectattr('runs_upstream') | map(attribute='host') }}"
+  loop_control:
+    loop_var: etcd_converted
+  when: inventory_hostname == etcd_survey.coordinator and etcd_adopt | bool
+
 - name: Start the members and proxies that are stopped
   ansible.builtin.systemd:
     name: etcd
@@ -13,6 +34,9 @@
     # A missing group may be a typo, and is not an empty one.
     etcd_keeps: "{{ [] if 'etcd_proxies' in groups else ['--keep-proxies'] }}"
     etcd_is_complete: "{{ etcd_survey.members | length == groups.etcd_members | length }}"
+    etcd_has_admin: >-
+      {{ etcd_tls.isComplete | default(etcd_found.requiresTls | default(true)
+      or etcd_users.root | default({}) | length > 0 or etcd_etcdctl_environment | length > 0) }}
   block:
     # A dead member would block all other changes. A reinstalled host has left one behind under its own name.
     - name: Remove dead members and proxies whose hosts are gone or reinstalled
@@ -74,9 +98,14 @@
       when: etcd_surplus is changed
 
     # Root has no password, and etcdctl uses its certificate only once TLS is required.
+    - name: Postpone the users
+      ansible.builtin.debug:
+        msg: etcd_users is applied once the cluster requires TLS. Set etcd_tls_move to start, and later to finish.
+      when: etcd_users | length > 0 and not etcd_has_admin
+
     - name: Set the users and roles
       etcdctl:
         argv: [auth, apply, "-"]
         input: "{{ {'roles': etcd_roles, 'users': {'root': {}} | combine(etcd_users)} | to_json | b64encode }}"
       register: etcd_auth
-      when: etcd_users | length > 0 and etcd_tls.isComplete | default(true)
+      when: etcd_users | length > 0 and etcd_has_admin

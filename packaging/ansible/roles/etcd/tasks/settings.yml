@@ -8,7 +8,7 @@
     create: true
     group: etcd
     mode: "0640"
-    validate: etcdctl cluster check-settings %s
+    validate: env PATH=/usr/bin:/usr/local/bin:/bin etcdctl cluster check-settings %s
   delegate_to: "{{ etcd_configured }}"
   no_log: true
   register: etcd_written

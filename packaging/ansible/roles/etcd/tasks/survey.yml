@@ -28,6 +28,8 @@
       wanted: "{{ etcd_wanted_role }}"
       role: "{{ etcd_found.role | default('unknown') }}"
       has_data: "{{ etcd_found.hasData | default(false) }}"
+      is_upstream: "{{ etcd_found.isUpstream | default(false) }}"
+      runs_upstream: "{{ etcd_found.runsUpstream | default(false) }}"
       is_running: "{{ etcd_found.service.isRunning | default(false) }}"
       cluster: "cluster {{ etcd_found.clusterId | default('unknown') }}"
       member: "member {{ etcd_found.memberId | default('unknown') }}"
