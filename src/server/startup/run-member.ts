@@ -297,6 +297,6 @@ function describeMember(log: Log, member: Member): void {
     cluster: member.clusterId.toString(16),
     term: member.raft.term,
     revision: Number(member.header().revision),
-    listNames: () => new Map(member.status.peers.map(({ id, name }) => [id.toString(16), name])),
+    listNames: () => member.status.names,
   }));
 }

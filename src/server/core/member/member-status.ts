@@ -63,6 +63,13 @@ export class MemberStatus {
     }));
   }
 
+  /** The members' names by their IDs in hex. A peer URL stands in until the entry with the name has been applied. */
+  get names(): ReadonlyMap<string, string> {
+    const { cluster } = this.#deps;
+    const known = [...cluster.latestMembers(), ...cluster.members().filter(({ name }) => name !== "")];
+    return new Map(known.map(({ id, name, peerUrls }) => [id.toString(16), name || (peerUrls[0] ?? "")]));
+  }
+
   async lineage(): Promise<Lineage> {
     const { cluster, state } = this.#deps;
     const stored = await state.backend.get("meta", lineageKey);
