@@ -139,6 +139,7 @@ const lazy: Readonly<Record<string, string>> = {
   "src/server/startup/open-repair.ts": "a damaged store is rebuilt, at the start",
   "src/bin/etcd/run-etcd.ts": "chosen by the command line",
   "src/bin/etcd/run-proxy.ts": "the renewal of certificates, at the start",
+  "src/server/check-config/examine-bootstrap.ts": "no server runs",
   "src/server/check-config/examine-data-dir.ts": "no server runs",
   "src/server/check-config/check-config.ts": "no server runs",
   "src/server/startup/import-upstream-data.ts": "data of upstream etcd, at the start",

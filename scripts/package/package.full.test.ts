@@ -206,17 +206,17 @@ test("shell scripts are plain sh", (t) => {
     ...readdirSync(join(root, "packaging/deb"))
       .filter((name) => name !== "lintian-overrides")
       .map((name) => join(root, "packaging/deb", name)),
-    ...["import-upstream-data", "make-compile-cache", "prepare-host", "say-restart"].map((name) =>
+    ...["import-upstream-data", "keep-unit", "make-compile-cache", "prepare-host", "say-restart"].map((name) =>
       join(root, "packaging", name),
     ),
   ];
-  assert.equal(scripts.length, 7);
+  assert.equal(scripts.length, 9);
   const recipe = readFileSync(join(root, "packaging/rpm/etcd.spec.in"), "utf8");
-  const scriptlets = [...recipe.matchAll(/^%(pre|post|preun|postun)\n([^%]*)/gm)];
+  const scriptlets = [...recipe.matchAll(/^%(pre|post|preun|postun)\n(.*?)^(?=%)/gms)];
   assert.equal(scriptlets.length, 4);
   for (const [, name, text] of scriptlets) {
     const path = join(place("scriptlets"), name!);
-    writeFileSync(path, `#!/bin/sh\n${text}`);
+    writeFileSync(path, `#!/bin/sh\n${text!.replaceAll("%%", "%")}`);
     scripts.push(path);
   }
   for (const path of scripts) capture("sh", "-n", path);

@@ -46,6 +46,7 @@ const params = {
 /** Parameters that select a text. */
 const variants: Record<string, object[]> = {
   "proxy-no-members": [undefined, "expired", "rejected", "unreachable"].map((reason) => ({ reason })),
+  "role-differs": [{ actual: "member" }, { actual: "proxy" }],
 };
 const cases = (Object.keys(doctorCatalog) as (keyof DoctorParams)[]).flatMap((code) =>
   (variants[code] ?? [{}]).map((variant) => ({ code, variant })),

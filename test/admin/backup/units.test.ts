@@ -35,6 +35,7 @@ test("backups of a further member differ only in its name and its files", () => 
     "EnvironmentFile=-/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i-backup.conf",
     "Environment=SETTINGS_FILES=/etc/etcd/%i-backup.conf",
+    "Slice=system.slice",
     "StateDirectory=etcd-backup etcd-backup/%i",
   ]);
   assert.equal(differing("etcd-backup.service", "etcd-backup@.service").length, 12);
@@ -58,6 +59,7 @@ test("backups of a further member differ only in its name and its files", () => 
     "EnvironmentFile=-/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i-backup.conf",
     "Environment=SETTINGS_FILES=/etc/etcd/%i-backup.conf",
+    "Slice=system.slice",
     "StateDirectory=etcd-backup etcd-backup/%i",
   ]);
 });

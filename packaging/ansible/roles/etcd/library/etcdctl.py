@@ -1,5 +1,3 @@
-#!/usr/bin/python
-
 DOCUMENTATION = r"""
 module: etcdctl
 short_description: Runs a command of etcdctl that has --dry-run and JSON output
