@@ -107,13 +107,10 @@ export class Load {
   static async start(cluster: LoadedCluster, options: LoadOptions = {}): Promise<Load> {
     const leader = await cluster.leader();
     const request = RangeRequest.create({ key: Buffer.from(everything.key), rangeEnd: Buffer.from(everything.end) });
-    let { header, kvs } = await leader.client.request(Range, request);
-    if (kvs.some((kv) => kv.lease === lease)) {
-      // The lease of an earlier load could expire before its first renewal.
-      await leader.client.call(LeaseRevoke, LeaseRevokeRequest.create({ id: lease }));
-      ({ header, kvs } = await leader.client.request(Range, request));
-      assert.ok(!kvs.some((kv) => kv.lease === lease), "the lease of the earlier load is revoked");
-    }
+    // The lease of an earlier load could expire before its first renewal. It may exist without its key.
+    await leader.client.call(LeaseRevoke, LeaseRevokeRequest.create({ id: lease }));
+    const { header, kvs } = await leader.client.request(Range, request);
+    assert.ok(!kvs.some((kv) => kv.lease === lease), "the lease of the earlier load is revoked");
     const start = { revision: header!.revision, pairs: kvs.map(pairOf) };
     return new Load(cluster, start, options);
   }
