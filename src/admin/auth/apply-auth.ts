@@ -56,33 +56,54 @@ export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<T
     steps.push(step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role }))));
   }
   steps.push(...ownSteps);
+  if (!isEnabled) steps.push(...planEnabling(context, findAdminLogin(file)));
   // Without changes, the queries above have shown that the caller is an administrator.
-  if (!isEnabled || steps.length > 0) steps.push(...planLogin(context, findAdminLogin(file)));
+  if (isEnabled && steps.length > 0) steps.push(...(await planCheck(context, file)));
   const title = steps.length > 0 ? "Change users and roles" : "authentication is enabled, with these users and roles";
   return { title, notes: [], steps };
 }
 
-/** Enables authentication if necessary, and checks that the cluster can still be administered. */
-function planLogin({ call, callAs, isEnabled }: Context, login: Login | undefined): Step[] {
-  const check = step(
-    `log in as an administrator, with ${login ? `the password of ${login.user}` : "this command's credentials"}`,
-    () => callAs(login)(auth.UserList, pb.AuthUserListRequest.create()),
-  );
-  if (isEnabled) return [check];
+/** Checks that the cluster can still be administered after changes. @throws {AdminError} */
+async function planCheck(context: Context, file: AuthFile): Promise<Step[]> {
+  const { call, ownUser } = context;
+  const login = findAdminLogin(file);
+  const resigns = [...file.users].some(([name, user]) => name === ownUser && !isAdmin(name, user));
+  if (login !== undefined || !resigns) return [loginStep(context, login)];
+  if (await hasRootPassword(call)) return [];
+  throw invalidArgument(`${ownUser} would be no administrator: run this as another one, or list one with a password`);
+}
+
+/** Enables authentication, and disables it again if no administrator can log in. */
+function planEnabling(context: Context, login: Login | undefined): Step[] {
+  const { call, callAs, ownUser } = context;
   // The Ansible role takes a backup if it finds this text.
   const enable = step("enable authentication", () => call(auth.AuthEnable, pb.AuthEnableRequest.create()));
-  if (login !== undefined) return [enable, check];
+  if (login !== undefined) return [enable, loginStep(context, login)];
   const [user, password] = [rescueUser, randomUUID()];
+  const rescue = callAs({ user, password });
   const add = step(`add the temporary administrator ${user}`, async () => {
     await call(auth.UserAdd, pb.AuthUserAddRequest.create({ name: user, password }));
     await call(auth.UserGrantRole, pb.AuthUserGrantRoleRequest.create({ user, role: "root" }));
   });
   const undo: Step["undo"] = async (reporter) => {
-    await callAs({ user, password })(auth.AuthDisable, pb.AuthDisableRequest.create());
+    await rescue(auth.AuthDisable, pb.AuthDisableRequest.create());
     await deleteStep(call, user).run(reporter);
     return "authentication is disabled; give users.root a password in the file";
   };
-  return [{ ...add, undo }, enable, check, deleteStep(callAs(), user)];
+  const check = step("check that an administrator can log in", async () => {
+    // A script may have set root's password itself. If the command was given that password, it must be the right one.
+    if (ownUser === "root" || !(await hasRootPassword(call))) await callAsAdmin(callAs());
+  });
+  return [{ ...add, undo }, enable, check, deleteStep(rescue, user)];
+}
+
+function loginStep({ callAs }: Context, login: Login | undefined): Step {
+  const means = login ? `the password of ${login.user}` : "this command's credentials";
+  return step(`log in as an administrator, with ${means}`, () => callAsAdmin(callAs(login)));
+}
+
+function callAsAdmin(call: Call): Promise<unknown> {
+  return call(auth.UserList, pb.AuthUserListRequest.create());
 }
 
 function isAdmin(name: string, user: WantedUser | "absent"): user is WantedUser {
@@ -104,7 +125,7 @@ function step(text: string, run: () => Promise<unknown>): Step {
 }
 
 /** @throws {AdminError} for a file that would fail halfway, or lock the operator out */
-function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, ownUser, roles }: Context): void {
+function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, roles, users }: Context): void {
   const willExist = (role: string): boolean =>
     role === "root" || (file.roles.has(role) ? file.roles.get(role) !== "absent" : roles.includes(role));
   for (const [name, user] of file.users) {
@@ -114,12 +135,8 @@ function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, ownUser, r
   if (!isEnabled && typeof file.users.get("root") !== "object") {
     throw invalidArgument("the file must list the user root to enable authentication");
   }
-  if (findAdminLogin(file) !== undefined) return;
-  if ([...file.users].some(([name, user]) => name === ownUser && !isAdmin(name, user))) {
-    throw invalidArgument(`${ownUser} would be no administrator: run this as another one, or list one with a password`);
-  }
-  if (!isEnabled && ownUser === undefined && !hasClientCertificate) {
-    throw invalidArgument("users.root needs a password, since this connection has no client certificate and no --user");
+  if (!users.includes("root") && !hasClientCertificate && findAdminLogin(file) === undefined) {
+    throw invalidArgument("users.root needs a password, since this connection has no client certificate");
   }
 }
 
@@ -185,25 +202,34 @@ async function planUser(
     const request = pb.AuthUserRevokeRoleRequest.create({ name, role });
     steps.push(step(`revoke the role ${role} from ${name}`, () => call(auth.UserRevokeRole, request)));
   }
-  if (exists && password !== "" && !(await hasPassword(context, { name, password }))) {
+  if (exists && password !== "" && !(await hasPassword(context, { user: name, password }))) {
     const request = pb.AuthUserChangePasswordRequest.create({ name, password });
     steps.push(step(`set the password of ${name}`, () => call(auth.UserChangePassword, request)));
   }
   return steps;
 }
 
-/**
- * Checks a password by logging in, which works only while authentication is enabled. The check is needed because
- * setting a password, even the same one, invalidates the user's tokens.
- */
-async function hasPassword({ call }: Context, login: { name: string; password: string }): Promise<boolean> {
+/** Setting a password, even the same one, invalidates the user's tokens. So it is compared first. */
+async function hasPassword({ call }: Context, login: Login): Promise<boolean> {
+  const result = await tryPassword(call, login);
+  if (result !== "has none") return result === "right";
+  throw invalidArgument(`${login.user} was created without a password and cannot get one: delete the user first`);
+}
+
+/** Only the error of a failed login tells whether a user has a password. */
+async function hasRootPassword(call: Call): Promise<boolean> {
+  return (await tryPassword(call, { user: "root", password: randomUUID() })) !== "has none";
+}
+
+/** Works only while authentication is enabled. */
+async function tryPassword(call: Call, { user, password }: Login): Promise<"right" | "wrong" | "has none"> {
   try {
-    await call(auth.Authenticate, pb.AuthenticateRequest.create(login));
-    return true;
+    await call(auth.Authenticate, pb.AuthenticateRequest.create({ name: user, password }));
+    return "right";
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    if (error.message === etcdErrors.AuthFailed.message) return false;
-    if (error.message !== etcdErrors.NoPasswordUser.message) throw error;
-    throw invalidArgument(`${login.name} was created without a password and cannot get one: delete the user first`);
+    if (error.message === etcdErrors.AuthFailed.message) return "wrong";
+    if (error.message === etcdErrors.NoPasswordUser.message) return "has none";
+    throw error;
   }
 }

@@ -18,9 +18,17 @@ test("auth apply leaves an administrator who can log in", async (t) => {
   for (const name of ["root", "ann"]) await ctl(`user add ${name} --no-password`);
 
   await t.test("authentication stays disabled if nobody could log in", async () => {
-    await assert.rejects(apply("root: {}"), /users.root needs a password/);
-    await assert.rejects(apply("root: {}", "root:guess"), /Rolled back.*cannot log in as an administrator/s);
+    for (const login of [undefined, "root:guess"]) {
+      await assert.rejects(apply("root: {}", login), /Rolled back.*an administrator can log in/s);
+    }
     assert.equal(await ctl("user list"), "ann\nroot\n");
+  });
+
+  await t.test("the only administrator with a password cannot resign", async () => {
+    await apply("root: {}, bob: { password: two, roles: [root] }");
+    await assert.rejects(apply("bob: absent", "bob:two"), /bob would be no administrator/);
+    await ctl("auth disable --user bob:two");
+    await ctl("user delete bob");
   });
 
   await t.test("users who were created without a password get one", async () => {
@@ -29,9 +37,17 @@ test("auth apply leaves an administrator who can log in", async (t) => {
     for (const login of ["root:one", "ann:two"]) assert.match(await apply(users, login), /^Nothing to do/);
   });
 
-  await t.test("the caller may change its password, but not remove the only known login", async () => {
+  await t.test("the caller may change its password, and resign if root has one", async () => {
     await apply("ann: { password: three, roles: [root] }", "ann:two");
-    await assert.rejects(apply("ann: absent", "ann:three"), /ann would be no administrator/);
+    await apply("ann: {}", "ann:three");
+    await assert.rejects(ctl("user list --user ann:three"), /permission denied/);
+  });
+
+  await t.test("root's password may have been set separately", async () => {
+    await ctl("auth disable --user root:one");
+    await assert.rejects(apply("root: {}", "root:guess"), /Rolled back/);
+    await apply("root: {}");
+    await assert.rejects(ctl("user list"), /user name is empty/);
   });
 
   await t.test("the temporary administrator does not stay, even after an interruption", async () => {
