@@ -38,7 +38,8 @@ async function runSeeds(mutant: Mutant, seeds: readonly string[]): Promise<Verdi
       ? ["test/sim/replicas/run.ts", "--minutes", "Infinity"]
       : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
   if (mutant.simulation === "proxies") simulation.push("--proxies");
-  const run = ["--import", "./test/sim/mutants/load-mutant.ts", ...simulation, ...seeds];
+  const program = mutant.script === undefined ? [...simulation, ...seeds] : ["--test-reporter=tap", mutant.script];
+  const run = ["--import", "./test/sim/mutants/load-mutant.ts", ...program];
   const env = { ...process.env, MUTANT: mutant.name };
   const child = spawn(process.execPath, run, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
@@ -50,14 +51,14 @@ async function runSeeds(mutant: Mutant, seeds: readonly string[]): Promise<Verdi
     stderr += chunk;
   });
   await new Promise((resolve) => child.on("close", resolve));
-  const found = output.match(/seed (\d+): (?:trace \w+ )?FAILED: (.*)/);
-  if (found === null && !/simulated hours|replicas agree/.test(output)) throw new Error(stderr);
+  const found = output.match(/seed (\d+): (?:trace \w+ )?FAILED: (.*)/) ?? output.match(/^not ok (\d+) - (.*)/m);
+  if (found === null && !/simulated hours|replicas agree|# fail 0/.test(output)) throw new Error(stderr);
   const seconds = (Date.now() - startMs) / 1_000;
   return { mutant, seed: found?.[1], check: found?.[2], seconds };
 }
 
 function row({ mutant, check = "NOT FOUND", seed, seconds }: Verdict): string {
-  const where = seed === undefined ? `in ${mutant.seeds} runs` : `seed ${seed}`;
+  const where = seed === undefined ? `in ${mutant.seeds} runs` : `${mutant.script ? "test" : "seed"} ${seed}`;
   return `| ${mutant.name} | ${check} | ${where} | ${seconds.toFixed(0)} s |`;
 }
 

@@ -3,6 +3,7 @@ export { RaftError } from "./errors.ts";
 export { inflightBytesMax } from "./limits.ts";
 export { isMember, membershipFrom, toConfState } from "./membership.ts";
 export type { RaftOptions } from "./options.ts";
+export { messageFrom } from "./outbox.ts";
 export { emptyHardState, type PersistedState } from "./persisted-state.ts";
 export type { DropReason, ProposeResult } from "./proposals.ts";
 export { RaftNode, type ReadIndexResult } from "./raft-node.ts";

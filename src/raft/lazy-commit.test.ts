@@ -105,15 +105,9 @@ test("a follower with two proposals learns of the first commit before the second
 test("a follower that gets a read index learns at once that it is committed", () => {
   const leader = leaderOfThree();
   propose(leader, "a");
-  // Member 3 confirms the read; member 2, whose read it is, has not stored the entry when the heartbeat leaves.
+  // Member 2, whose read it is, has not stored the entry yet.
   leader.receive(3, 1, { type: appResp, index: 2 });
-  const asked = leader.receive(2, 0, { type: readIndex, entries: [entry("r")] });
-  assert.deepEqual(commitsSent(asked, MessageType.heartbeat), [
-    [2n, 1],
-    [3n, 2],
-  ]);
-  const { context } = asked.find(({ type }) => type === MessageType.heartbeat)!;
-  const answered = leader.receive(3, 1, { type: heartbeatResp, context });
+  const answered = leader.receive(2, 0, { type: readIndex, entries: [entry("r")] });
   assert.deepEqual(
     answered.filter(({ type }) => type === MessageType.readIndexResp).map(({ to, index }) => [to, index]),
     [[2n, 2]],

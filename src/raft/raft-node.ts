@@ -8,7 +8,7 @@ import { membershipFrom, toConfState } from "./membership.ts";
 import { type RaftOptions, settingsFrom } from "./options.ts";
 import { type PersistedState, restoreLog } from "./persisted-state.ts";
 import { maybeLeaveJoint, normal, type ProposeResult, proposeHere } from "./proposals.ts";
-import { requestRead } from "./reads.ts";
+import { readIndexFor, requestRead } from "./reads.ts";
 import { type Ready, ReadyBuilder } from "./ready.ts";
 import { applyConfChange } from "./reconfigure.ts";
 import { maybeCommit } from "./replication.ts";
@@ -194,6 +194,14 @@ export class RaftNode {
       entries: [{ term: 0, index: 0, type: EntryType.normal, data: context }],
     });
     return "forwarded";
+  }
+
+  /**
+   * Returns the read index at once if this leader and `recipient` are a quorum. It is confirmed only when the recipient
+   * gets it and has not left this term.
+   */
+  readIndexFor(recipient: bigint): number | undefined {
+    return readIndexFor(this.#core, recipient);
   }
 
   /**

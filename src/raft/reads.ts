@@ -48,10 +48,24 @@ function respond(core: Core, leader: LeaderState, { request, index }: ConfirmedR
   leader.broadcastDue = true;
 }
 
+/**
+ * The recipient of a response drops it if it has reached a later term, which replaces its acknowledgement of a
+ * heartbeat (decision 0045).
+ */
+function isQuorumWith(core: Core, recipient: bigint): boolean {
+  return quorumVote(core.membership, (id) => id === core.id || id === recipient || undefined) === "won";
+}
+
+/** See `RaftNode.readIndexFor`. */
+export function readIndexFor(core: Core, recipient: bigint): number | undefined {
+  const { log, role, term } = core;
+  const isCurrent = role.kind === "leader" && log.matches(log.committed, term);
+  return isCurrent && isQuorumWith(core, recipient) ? log.committed : undefined;
+}
+
 function confirmRead(core: Core, leader: LeaderState, request: ReadRequest): boolean {
   const index = core.log.committed;
-  const alone = quorumVote(core.membership, (id) => id === core.id || undefined) === "won";
-  if (alone) {
+  if (isQuorumWith(core, request.from)) {
     respond(core, leader, { request, index });
     return true;
   }

@@ -4,6 +4,7 @@ export type * from "./port.ts";
 export type { PeerMetrics, PeerProbe, ProbeListener } from "./port.ts";
 export { createRepairingServer, fetchDataPosition, fetchDataReport } from "./queries/data-report.ts";
 export { fetchMembers, fetchVersion } from "./queries/queries.ts";
+export { decodeInt64s, encodeInt64s } from "./queries/renewal-batch.ts";
 export { SharedCaRejection, sendSharedCa } from "./queries/shared-ca.ts";
 export { fetchPeerStore } from "./snapshots/store-recovery.ts";
 export { createTransport, type ServedTransport } from "./transport.ts";

@@ -15,6 +15,7 @@ import { leaseEndsWithLeader } from "./lease-ends-with-leader.ts";
 import { losesVote } from "./loses-vote.ts";
 import type { Mutant } from "./mutant.ts";
 import { namesOfParents } from "./names-of-parents.ts";
+import { oneRoundTripMutants } from "./one-round-trip.ts";
 import { ownSnapshotWithoutConfiguration } from "./own-snapshot-without-configuration.ts";
 import { predictsPages } from "./predicts-pages.ts";
 import { proposesAgain } from "./proposes-again.ts";
@@ -89,4 +90,5 @@ export const allMutants: readonly Mutant[] = [
   rangesWithoutLimit,
   rangesWithoutClient,
   ...proxyMutants,
+  ...oneRoundTripMutants,
 ];

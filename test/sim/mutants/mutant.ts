@@ -15,6 +15,8 @@ export interface Mutant extends Mutation {
   readonly also?: readonly Mutation[];
   /** Which simulation must find it. @default "cluster" */
   readonly simulation?: "cluster" | "replicas" | "proxies";
+  /** A test file with a fixed order of events, which must find it instead of a simulation. */
+  readonly script?: string;
   /** Number of runs in which it must be found. */
   readonly seeds: number;
 }

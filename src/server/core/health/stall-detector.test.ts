@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import type { DelayReport } from "../peers/heartbeat-notes.ts";
 import { pauseMinMs, recoveryMs, StallDetector } from "./stall-detector.ts";
 
 const tickMs = 100;
@@ -25,6 +26,8 @@ function patient() {
     writingSinceMs: undefined as number | undefined,
     diskFault: undefined as string | undefined,
     successor: 2n as bigint | undefined,
+    findSuccessor: (isFit: (id: bigint) => boolean): bigint | undefined => (isFit(2n) ? deps.successor : undefined),
+    notes: { tick: 1, pausedUntilMs: 0, findReport: (): DelayReport | undefined => ({ tick: 1, delayMs: 0 }) },
     transferLeadership: (to: bigint): void => void handedTo.push(to),
     steppedAside: (cause: string): void => void causes.push(cause),
   };
@@ -165,4 +168,24 @@ test("a leader that is elected again and still slow waits twice as long each tim
   assert.equal(handedTo.length, 2);
   await live(tickMs);
   assert.equal(handedTo.length, 3);
+});
+
+test("a follower that reports nothing gets the leadership only for a fault of the disk", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  deps.notes.findReport = () => undefined;
+  await live(tickMs);
+  await clock.advance(electionTimeoutMs);
+  await live(2_000);
+  assert.deepEqual(handedTo.slice(), []);
+  deps.writingSinceMs = clock.monotonicMs();
+  await live(electionTimeoutMs / 2);
+  assert.deepEqual(handedTo, [2n]);
+});
+
+test("a full disk is no reason to transfer to a member whose disk is full too", async () => {
+  const { deps, care: detector, live, handedTo } = patient();
+  deps.diskFault = "no space left on device";
+  deps.notes.findReport = () => ({ tick: 1, delayMs: detector.delayMs });
+  await live(1_000);
+  assert.deepEqual(handedTo, []);
 });

@@ -1,4 +1,5 @@
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
+import type { HeartbeatNotes } from "../peers/heartbeat-notes.ts";
 
 /** What a leader's health depends on, and how it can transfer leadership. */
 interface StallDetectorDeps {
@@ -14,13 +15,20 @@ interface StallDetectorDeps {
   /** Why writes cannot be persisted right now: a full disk. */
   readonly diskFault: string | undefined;
   /** The voter that should lead instead; undefined while no other one could. */
-  readonly successor: bigint | undefined;
+  findSuccessor(isFit: (id: bigint) => boolean): bigint | undefined;
+  readonly notes: Pick<HeartbeatNotes, "findReport" | "pausedUntilMs" | "tick">;
   transferLeadership(to: bigint): void;
   /** Counts a started leadership transfer in the metrics. */
   steppedAside(cause: Cause): void;
 }
 
 type Cause = "disk" | "event-loop";
+
+interface Symptom {
+  readonly cause: Cause;
+  readonly symptom: string;
+  readonly delayMs: number;
+}
 
 type State =
   | { readonly kind: "well" }
@@ -29,7 +37,7 @@ type State =
 
 /** The member has recovered once no symptom was seen for this long. */
 export const recoveryMs = 10_000;
-/** The minimum time between two transfers. It doubles with each transfer, as the other members may be just as slow. */
+/** The minimum time between two transfers in the cluster. For a member's own transfers it doubles each time. */
 export const pauseMinMs = 30_000;
 const pauseMaxMs = 600_000;
 /**
@@ -38,11 +46,15 @@ const pauseMaxMs = 600_000;
  */
 const heavyWriteBytes = 2 * 1024 * 1024;
 const heavyWriteTimeouts = 3;
+/** A full disk counts as this delay. */
+const fullDiskDelayMs = 2 ** 40;
+/** A follower whose last report is older than this may have stalled since. */
+const reportTicksMax = 10;
 
 /**
  * Detects a member that is too slow: its disk delays a write, or its event loop was blocked, for half an election
- * timeout. A leader in that state transfers leadership before its followers time out, and logs it; once the symptom is
- * gone it is a candidate like any other.
+ * timeout. A leader in that state transfers leadership before its followers time out, if one of them does better
+ * (decision 0016). Once the symptom is gone, it is a candidate like any other.
  */
 export class StallDetector {
   readonly #deps: StallDetectorDeps;
@@ -53,6 +65,12 @@ export class StallDetector {
   #pauseMs = pauseMinMs;
   #isOverloaded = (): boolean => false;
   #transferredMs: MonotonicMs | undefined;
+  /** The longest delays in this period of `recoveryMs` and in the one before. */
+  #delays = { period: 0, currentMs: 0, formerMs: 0 };
+  /** Reports from before this tick do not show whether a follower was blocked together with this member. */
+  #blocked = { tick: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** A transfer that waits for the followers' reports. */
+  #wanted: (Symptom & { readonly untilMs: MonotonicMs }) | undefined;
 
   constructor(deps: StallDetectorDeps) {
     this.#deps = deps;
@@ -69,6 +87,27 @@ export class StallDetector {
     return this.#state.kind === "stalled" ? this.#state.symptom : undefined;
   }
 
+  /** The longest delay of a tick or a WAL write in the last 10 to 20 seconds, including one that is overdue now. */
+  get delayMs(): number {
+    const { clock, diskFault } = this.#deps;
+    if (diskFault !== undefined) return fullDiskDelayMs;
+    return Math.max(this.#delays.currentMs, this.#delays.formerMs, this.#overdueMs(clock.monotonicMs()));
+  }
+
+  #overdueMs(nowMs: MonotonicMs): number {
+    return nowMs - Math.min(this.#dueMs ?? nowMs, this.#deps.writingSinceMs ?? nowMs);
+  }
+
+  #recordDelay(nowMs: MonotonicMs, lateMs: number): void {
+    const period = Math.floor(nowMs / recoveryMs);
+    if (period !== this.#delays.period) this.#delays = { period, currentMs: 0, formerMs: this.#delays.currentMs };
+    this.#delays.currentMs = Math.max(this.#delays.currentMs, this.#overdueMs(nowMs));
+    if (lateMs < this.#stallMs / 2) return;
+    // In a series of blocks, every report arrives after the next block, so only the first one makes reports outdated.
+    const isSeries = nowMs - lateMs - this.#blocked.atMs < this.#stallMs;
+    this.#blocked = { tick: isSeries ? this.#blocked.tick : this.#deps.notes.tick, atMs: nowMs };
+  }
+
   /**
    * Call this at every tick.
    * @param nextInMs - the expected time until the next call. Any further delay counts as a blocked event loop.
@@ -76,6 +115,7 @@ export class StallDetector {
   check(nextInMs: number): void {
     const nowMs = this.#deps.clock.monotonicMs();
     const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs;
+    this.#recordDelay(nowMs, lateMs);
     this.#dueMs = nowMs + nextInMs;
     const isDiskFull = this.#deps.diskFault !== undefined;
     // A leader with a full disk stops all writes, so an earlier transfer must not delay this one.
@@ -84,18 +124,26 @@ export class StallDetector {
     const found = this.#detect(nowMs, lateMs);
     if (found !== undefined) this.#markStalled({ ...found, lastSeenMs: nowMs });
     else this.#recover(nowMs);
-    if (this.#state.kind === "stalled") this.#transferLeadership(nowMs, this.#state);
+    if (found !== undefined && !this.#isDueToLoad(nowMs, found.cause)) {
+      // A slow disk is seen again at the next tick, but a block is over when it is seen.
+      this.#wanted = { ...found, untilMs: nowMs + (found.cause === "disk" ? nextInMs : this.#deps.electionTimeoutMs) };
+    }
+    this.tryTransfer();
   }
 
-  #detect(nowMs: MonotonicMs, lateMs: number): { readonly cause: Cause; readonly symptom: string } | undefined {
+  #detect(nowMs: MonotonicMs, lateMs: number): Symptom | undefined {
     const { diskFault, writingSinceMs } = this.#deps;
-    if (diskFault !== undefined) return { cause: "disk", symptom: diskFault };
+    if (diskFault !== undefined) return { cause: "disk", symptom: diskFault, delayMs: fullDiskDelayMs };
     const writingMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
     if (writingMs >= this.#stallMs) {
-      return { cause: "disk", symptom: `a WAL write has been pending for ${Math.round(writingMs)} ms` };
+      return {
+        cause: "disk",
+        symptom: `a WAL write has been pending for ${Math.round(writingMs)} ms`,
+        delayMs: writingMs,
+      };
     }
     if (lateMs < this.#stallMs) return undefined;
-    return { cause: "event-loop", symptom: `the event loop was blocked for ${Math.round(lateMs)} ms` };
+    return { cause: "event-loop", symptom: `the event loop was blocked for ${Math.round(lateMs)} ms`, delayMs: lateMs };
   }
 
   #markStalled(found: Omit<State & { kind: "stalled" }, "kind">): void {
@@ -115,14 +163,28 @@ export class StallDetector {
     this.#state = { kind: "well" };
   }
 
-  #transferLeadership(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "stalled" }): void {
-    const { isLeader, successor, logger } = this.#deps;
-    // Act only on a current symptom. Earlier ones were handled when they were seen.
-    if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
-    if (this.#isDueToLoad(nowMs, cause) || !this.#mayTransfer(nowMs)) return;
+  /** Call this also when a follower's report arrives. */
+  tryTransfer(): void {
+    const wanted = this.#wanted;
+    if (wanted === undefined) return;
+    const { clock, isLeader, findSuccessor, logger } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    if (!isLeader || nowMs >= wanted.untilMs) this.#wanted = undefined;
+    const successor = this.#wanted && findSuccessor((id) => this.#doesBetter(id, wanted));
+    if (successor === undefined || !this.#mayTransfer(nowMs)) return;
+    this.#wanted = undefined;
+    const { cause, symptom } = wanted;
     logger.warn("slow leader is transferring leadership", { cause, symptom, to: successor.toString(16) });
     this.#deps.steppedAside(cause);
     this.#deps.transferLeadership(successor);
+  }
+
+  #doesBetter(id: bigint, { cause, delayMs }: Symptom): boolean {
+    const { notes } = this.#deps;
+    const report = notes.findReport(id);
+    // Upstream and release 1.2 do not report. A slow write counts only if they have committed without it.
+    if (report === undefined) return cause === "disk";
+    return report.tick >= Math.max(this.#blocked.tick, notes.tick - reportTicksMax) && report.delayMs < delayMs / 2;
   }
 
   /** Whether the load explains the symptom, so that another leader would be no faster. */
@@ -137,7 +199,9 @@ export class StallDetector {
 
   #mayTransfer(nowMs: MonotonicMs): boolean {
     const sinceMs = this.#transferredMs === undefined ? pauseMaxMs * 2 : nowMs - this.#transferredMs;
-    if (sinceMs < this.#pauseMs) return false;
+    const { diskFault, notes } = this.#deps;
+    if (sinceMs < this.#pauseMs || (nowMs < notes.pausedUntilMs && diskFault === undefined)) return false;
+    notes.pausedUntilMs = nowMs + pauseMinMs;
     // The backoff resets after twice the pause without a transfer.
     const isFirst = sinceMs >= 2 * this.#pauseMs;
     this.#pauseMs = isFirst ? pauseMinMs : Math.min(pauseMaxMs, this.#pauseMs * 2);

@@ -32,7 +32,7 @@ function start({ initialElectionTickAdvance = true } = {}) {
     termOf: (index: number) => (index < 10 ? 1 : raft.term),
   };
   const members = [1n, 2n, 3n].map((id) => ({ id, isLearner: false }));
-  const peers = { activeSinceMs: (id: bigint) => (id === 3n ? 0 : 50) };
+  const peers = { activeSinceMs: (id: bigint) => (id === 3n ? 0 : 50), leaderChanged() {}, notes: { tick: 1 } };
   const metrics = new Metrics().etcd;
   const options = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 };
   const leadership = new Leadership({ ...options, initialElectionTickAdvance } as MemberOptions, {

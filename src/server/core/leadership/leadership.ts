@@ -42,9 +42,9 @@ export class Leadership {
   readonly watch: LeaderWatch;
   readonly loss: LeaderLoss;
   readonly earlyElection: EarlyElection;
+  readonly stalls: StallDetector;
   readonly #deps: LeadershipDeps;
   readonly #options: MemberOptions;
-  readonly #stallDetector: StallDetector;
   readonly #gone: LeaderGone;
   #firstElection: FirstElection | undefined;
   /** When a leader last became known. */
@@ -61,13 +61,12 @@ export class Leadership {
     this.watch = new LeaderWatch(leader, clock);
     this.loss = new LeaderLoss({ clock, electionTimeoutMs, leader });
     this.earlyElection = new EarlyElection({ clock, electionTimeoutMs });
-    this.#stallDetector = this.#createStallDetector();
+    this.stalls = this.#createStallDetector();
     this.#gone = new LeaderGone({ ...options, ...deps });
   }
 
   #createStallDetector(): StallDetector {
     const { raft, clock, logger, metrics, writingSinceMs, diskFault } = this.#deps;
-    const successor = (): bigint | undefined => this.successor;
     return new StallDetector({
       clock,
       logger,
@@ -87,21 +86,20 @@ export class Leadership {
       get diskFault() {
         return diskFault();
       },
-      get successor() {
-        return successor();
-      },
+      notes: this.#deps.peers.notes,
+      findSuccessor: (isFit) => this.#findSuccessor(isFit),
       transferLeadership: (to) => this.transferLeadership(to),
       steppedAside: (cause) => metrics.etcd_server_leader_stepped_aside_total.labels(cause).inc(),
     });
   }
 
   observeLoad(isOverloaded: () => boolean): void {
-    this.#stallDetector.observeLoad(isOverloaded);
+    this.stalls.observeLoad(isOverloaded);
   }
 
   /** Called at every tick. */
   tick(): void {
-    this.#stallDetector.check(this.#options.heartbeatIntervalMs);
+    this.stalls.check(this.#options.heartbeatIntervalMs);
     this.#countLateHeartbeats();
   }
 
@@ -117,7 +115,7 @@ export class Leadership {
 
   /** Why this member should not lead at the moment; undefined for a healthy one. */
   get slowness(): string | undefined {
-    return this.#stallDetector.fault;
+    return this.stalls.fault;
   }
 
   start(): void {
@@ -161,6 +159,7 @@ export class Leadership {
       logger.info("elected leader", { leader: leader.toString(16), term: raft.term });
     }
     this.watch.changed();
+    this.#deps.peers.leaderChanged();
     // Ask the raft node, because the `leader` argument may still name the leader that has exited.
     if (raft.leader !== 0n) this.earlyElection.end({ hasLeader: true });
   }
@@ -192,10 +191,14 @@ export class Leadership {
 
   /** The voter that should lead instead of this member; undefined if no other one is reachable. */
   get successor(): bigint | undefined {
+    return this.#findSuccessor(() => true);
+  }
+
+  #findSuccessor(isFit: (id: bigint) => boolean): bigint | undefined {
     const { ownId, cluster, peers } = this.#deps;
     return longestConnected({
       ownId,
-      members: () => cluster.members(),
+      members: () => cluster.members().filter(({ id }) => isFit(id)),
       activeSinceMs: (id) => peers.activeSinceMs(id),
     });
   }

@@ -162,15 +162,16 @@ export class MemberLeases {
   /**
    * Renewals for another member, by the steps of `#renewHere` with one confirmation. A lease that has to wait for the
    * log gets no TTL, so that it does not delay the others.
+   * @param confirmedIndex - See `RaftNode.readIndexFor`. The leases are then renewed before this method returns.
    * @throws {EtcdError} NotLeader, Timeout
    */
-  async renewBatchForPeer(ids: readonly bigint[]): Promise<BatchedTtl[]> {
+  async renewBatchForPeer(ids: readonly bigint[], confirmedIndex?: number): Promise<BatchedTtl[]> {
     const { state, raft, barrier } = this.#deps;
     const { lessor } = state;
     const { term } = raft;
     if (!lessor.isPrimary) throw etcdError("NotLeader");
     for (const id of ids) lessor.renew(id);
-    const index = await barrier.confirm();
+    const index = confirmedIndex ?? (await barrier.confirm());
     if (!this.#stillLeads(lessor, term)) throw etcdError("NotLeader");
     return ids.map((id) => {
       if (this.#needsApply(id, index)) return undefined;

@@ -23,7 +23,7 @@ export function peerServices({ member, cluster, reportData, reportPosition }: Pe
     downgradeEnabled: () => member().downgrades.isAhead(),
     storageVersion: () => member().status.storageVersion ?? "unknown",
     renewLease: (leaseId) => member().leases.renewForPeer(leaseId),
-    renewLeases: (leaseIds) => member().leases.renewBatchForPeer(leaseIds),
+    renewLeases: (leaseIds, confirmedIndex) => member().leases.renewBatchForPeer(leaseIds, confirmedIndex),
     leaseTimeToLive: (lease) => member().leases.timeToLiveForPeer(lease),
     promote: async (learnerId, caller = { isMember: false, token: undefined }) => {
       const { users } = member();

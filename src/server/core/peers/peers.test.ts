@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { MessageType, RaftError, type RaftNode, type ReceivedMessage } from "../../../raft/index.ts";
 import { testMessage } from "../../../raft/testing/test-message.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
@@ -48,6 +49,9 @@ function startPeers() {
     clock: new ManualClock(),
     electionTimeoutMs: 1_000,
     leaderVanished() {},
+    random: new SeededRandom(1),
+    ownDelayMs: () => 0,
+    onReport() {},
     services: { clusterVersion: () => "3.5.0" } as PeerServices,
     connect(own, given) {
       assert.deepEqual(own, { memberId: 1n, clusterId: 9n });

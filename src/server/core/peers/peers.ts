@@ -1,12 +1,14 @@
-import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
+import type { Clock, MonotonicMs, Random } from "../../../platform/base/index.ts";
 import type { Message, RaftError, RaftNode, ReceivedMessage } from "../../../raft/index.ts";
-import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody, StoreKind } from "../../peer/index.ts";
+import type { BatchedTtl, PeerHandler, PeerQueries, PeerTransport, SnapshotBody, StoreKind } from "../../peer/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import { AppendStats } from "./append-stats.ts";
+import { HeartbeatNotes } from "./heartbeat-notes.ts";
 import { Inbox } from "./inbox.ts";
 import { PeerRegistry } from "./peer-registry.ts";
+import { StreamedRenewals } from "./streamed-renewals.ts";
 
 /** Requests of other members besides consensus messages. */
 export type PeerServices = Pick<
@@ -18,7 +20,6 @@ export type PeerServices = Pick<
   | "storageVersion"
   | "downgradeEnabled"
   | "renewLease"
-  | "renewLeases"
   | "leaseTimeToLive"
   | "promote"
   | "hashKv"
@@ -26,7 +27,7 @@ export type PeerServices = Pick<
   | "reportData"
   | "reportPosition"
   | "copyStore"
->;
+> & { renewLeases(ids: readonly bigint[], confirmedIndex?: number): Promise<BatchedTtl[]> };
 
 interface PeersDeps {
   readonly identity: MemberIdentity;
@@ -34,6 +35,10 @@ interface PeersDeps {
   readonly loop: RaftLoop;
   readonly cluster: Cluster;
   readonly clock: Clock;
+  readonly random: Random;
+  /** See `HeartbeatNotes`. */
+  ownDelayMs(): number;
+  onReport(): void;
   readonly services: PeerServices;
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   receiveSnapshot: PeerHandler["receiveSnapshot"];
@@ -50,6 +55,9 @@ interface PeersDeps {
 /** A member's connection to the others, between the transport and the raft node. */
 export class Peers {
   readonly stats: AppendStats;
+  readonly notes: HeartbeatNotes;
+  readonly queries: PeerQueries;
+  readonly #renewals: StreamedRenewals;
   readonly #deps: PeersDeps;
   readonly #inbox: Inbox;
   readonly #transport: PeerTransport;
@@ -60,12 +68,28 @@ export class Peers {
     this.stats = new AppendStats(deps.clock);
     const { identity, cluster } = deps;
     this.#inbox = new Inbox(deps);
+    this.notes = new HeartbeatNotes(deps);
+    const send = (message: Message): void => this.#transport.send([message]);
+    this.#renewals = new StreamedRenewals({ ...deps, renewHere: deps.services.renewLeases, send });
     this.#transport = deps.connect(identity, this.#handler());
+    this.queries = { ...this.#transport.queries, renewLeases: this.#renewLeases };
     this.#registry = new PeerRegistry({ transport: this.#transport, cluster, ownId: identity.memberId });
   }
 
-  get queries(): PeerQueries {
-    return this.#transport.queries;
+  readonly #renewLeases: PeerQueries["renewLeases"] = async (leader, ids, signal) => {
+    const usesStream = this.notes.hasCapableLeader && leader === this.#deps.raft.leader;
+    const ttls = usesStream ? await this.#renewals.renew(leader, ids) : undefined;
+    return ttls ?? this.#transport.queries.renewLeases(leader, ids, signal);
+  };
+
+  /** Call this before raft's tick. */
+  tick(): void {
+    this.notes.tick++;
+    this.#renewals.tick();
+  }
+
+  leaderChanged(): void {
+    this.#renewals.abandon();
   }
 
   activeSinceMs(id: bigint): MonotonicMs | undefined {
@@ -78,7 +102,7 @@ export class Peers {
 
   send(messages: readonly Message[]): void {
     this.stats.send(messages);
-    this.#transport.send(messages);
+    this.#transport.send(messages.map(this.notes.add));
   }
 
   findStoreKind(id: bigint): StoreKind {
@@ -102,10 +126,12 @@ export class Peers {
   /** Call this at startup and whenever the configuration may have changed. */
   membersChanged(): void {
     this.#registry.update();
+    this.notes.forgetReports();
   }
 
   async stop(): Promise<void> {
     this.#inbox.stop();
+    this.#renewals.stop();
     await this.#transport.stop();
   }
 
@@ -114,6 +140,8 @@ export class Peers {
     return {
       ...services,
       receive: (message) => {
+        if (this.#renewals.receive(message)) return;
+        this.notes.read(message);
         this.stats.receive(message);
         this.#inbox.receive(message);
       },

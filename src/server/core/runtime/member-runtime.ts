@@ -205,6 +205,7 @@ export class MemberRuntime {
   }
 
   #tick(): void {
+    this.#peers.tick();
     this.#raft.tick();
     this.#leadership.tick();
     this.#guard?.tick();
@@ -227,7 +228,7 @@ export class MemberRuntime {
 
   /** The services get `#member` through a callback, as it is created later. No request arrives before it exists. */
   #createPeers(): Peers {
-    const { cluster, log, clock, connect } = this.#deps;
+    const { cluster, log, clock, random, connect } = this.#deps;
     return new Peers({
       identity: log.identity,
       raft: this.#raft,
@@ -241,6 +242,9 @@ export class MemberRuntime {
         reportPosition: this.#reportPosition,
       }),
       connect,
+      random,
+      ownDelayMs: () => this.#leadership.stalls.delayMs,
+      onReport: () => this.#leadership.stalls.tryTransfer(),
       receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
       interrupted: (id) => {
         if (id === this.#raft.leader) this.#proposals.connectionLost(2 * this.#options.electionTimeoutMs);
