@@ -1,4 +1,5 @@
 import { rows as adverseRows } from "./cluster/adverse.ts";
+import { rows as lightLoadRows } from "./cluster/light-load.ts";
 import { clusterRows } from "./cluster/rows.ts";
 import { everydayRows } from "./everyday/rows.ts";
 import { rows as fleetRows } from "./fleet/rows.ts";
@@ -24,5 +25,6 @@ export const allRows: readonly Row[] = [
   proxyRows,
   fleetRows,
   clusterRows,
+  lightLoadRows,
   adverseRows,
 ].flat();
