@@ -7,7 +7,11 @@ const { readFileSync } = require("node:fs");
 const { join, parse } = require("node:path");
 const vm = require("node:vm");
 
-const { name } = parse(__filename);
+// Scripts run get, put and del most often, and a smaller bundle starts faster. It is used only if the command is
+// certain: each argument before it must be a flag with its value.
+const isKeyCommand = /^((--[\w-]+=|--(endpoints|cacert|cert|key|user)\0)[^\0]*\0)*(get|put|del)\0/;
+const { name: program } = parse(__filename);
+const name = program === "etcdctl" && isKeyCommand.test(process.argv.slice(2).join("\0")) ? "etcdctl-keys" : program;
 const filename = join(__dirname, `${name}.code`);
 
 function savedBytecode() {

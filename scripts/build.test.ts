@@ -120,7 +120,8 @@ test("a built program reads characters beyond ASCII as its source does", () => {
 
 test("bytecode is cached at build time, and a read-only installation works", () => {
   const cache = join(outDir, "lib", "etcd", "compile-cache");
-  for (const name of ["etcd", "etcdctl"]) assert.ok(existsSync(join(cache, `${name}-${process.version}`)), name);
+  for (const name of ["etcd", "etcdctl", "etcdctl-keys"])
+    assert.ok(existsSync(join(cache, `${name}-${process.version}`)), name);
   const moved = join(directory, "moved");
   mkdirSync(moved);
   run("cp", ["-r", outDir, moved]);
@@ -133,6 +134,20 @@ test("bytecode is cached at build time, and a read-only installation works", () 
 test("a build embeds the commit of its tree", () => {
   const printed = run(join(outDir, "bin", "etcdctl"), ["version"]);
   assert.match(printed, /\nGit SHA: ([0-9a-f]{12}(-modified)?|unknown)$/);
+});
+
+test("get, put and del do the same with the smaller bundle, and no other command gets it", () => {
+  const start = (args: readonly string[]) => {
+    const env = { PATH: process.env.PATH, ETCDCTL_ENDPOINTS: "127.0.0.1:1", ETCDCTL_COMMAND_TIMEOUT: "20ms" };
+    const { status, stdout, stderr } = spawnSync(join(outDir, "bin/etcdctl"), args, { env, encoding: "utf8" });
+    return { status, stdout, error: /^Error.*/m.exec(stderr)?.[0] };
+  };
+  for (const line of ["get --help", "get a --prefix", "put a b", "del a --bad", "--user a:b del a"]) {
+    assert.deepEqual(start(line.split(" ")), start(`-w simple ${line}`.split(" ")), line);
+  }
+  for (const line of ["user get a", "--password get user list", "--debug role get a", "--password=get lease list"]) {
+    assert.equal(start(line.split(" ")).error, "Error: context deadline exceeded", line);
+  }
 });
 
 test("a program is one file, with libraries beside it for the few commands that need them", () => {

@@ -46,6 +46,17 @@ const withoutSideEffects: Plugin = {
   },
 };
 
+/** Leaves out the handlers of all commands but get, put and del. start-program.cjs chooses this bundle for those. */
+const onlyKeyCommands: Plugin = {
+  name: "only-key-commands",
+  setup({ onResolve }) {
+    onResolve({ filter: /\.ts$/ }, ({ kind, path, importer }) => {
+      const isHandler = kind === "dynamic-import" && importer.includes("/bin/etcdctl/commands");
+      return isHandler && !importer.endsWith("/nested.ts") ? { path, external: true } : undefined;
+    });
+  },
+};
+
 /** Writes `<name><extension>` for each entry. */
 export async function bundleFiles(
   { root, entryPoints, outDir, plugins, hasSourceMaps = false }: ProgramsOptions,
@@ -82,6 +93,10 @@ export async function bundleFiles(
 export async function bundlePrograms(options: ProgramsOptions): Promise<Metafile[]> {
   const { root, outDir, entryPoints } = options;
   const programs = await bundleFiles(options, ".code");
+  if (entryPoints.etcdctl !== undefined) {
+    const plugins = [onlyKeyCommands, ...options.plugins];
+    await bundleFiles({ ...options, plugins, entryPoints: { "etcdctl-keys": entryPoints.etcdctl } }, ".code");
+  }
   const libraries = await bundleFiles({ ...options, entryPoints: librariesApart });
   for (const name of Object.keys(entryPoints)) {
     await copyFile(join(root, "packaging", "start-program.cjs"), join(outDir, `${name}.js`));

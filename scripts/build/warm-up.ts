@@ -38,6 +38,8 @@ const warmUps: Readonly<Record<string, (endpoint: string) => readonly (readonly 
   etcd: () => [["--version"]],
   etcdctl: (endpoint) => [
     ["get", "key", "--endpoints", endpoint],
+    // This spelling runs the complete bundle, which the other commands use.
+    ["-w", "simple", "get", "key", "--endpoints", endpoint],
     ["lease", "keep-alive", "1", "--once", "--endpoints", endpoint],
   ],
   etcdutl: () => [["version"]],

@@ -60,7 +60,8 @@ async function padRuntime({ parts, work }: ExecutableOptions): Promise<string> {
 
 async function collectFiles({ dist, parts }: ExecutableOptions, files: string): Promise<void> {
   const lib = join(dist, "lib", "etcd");
-  const names = (await readdir(lib)).filter((name) => /\.(code|cjs)$/.test(name) || name === "console");
+  // Only a launcher starts etcdctl's smaller bundle.
+  const names = (await readdir(lib)).filter((name) => /(?<!-keys)\.(code|cjs)$|^console$/.test(name));
   for (const name of names) await cp(join(lib, name), join(files, name), { recursive: true });
   await cp(parts.classicLevel, join(files, "classic-level.node"));
   await cp(parts.bcrypt, join(files, "bcrypt.node"));
