@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { LoneMember } from "./testing/small-cluster.ts";
 import { ConfChangeType, type Entry, type Message, MessageType } from "./types.ts";
 
-const { app, appResp, heartbeatResp, prop, readIndex, voteResp } = MessageType;
+const { app, appResp, prop, readIndex, voteResp } = MessageType;
 
 function entry(text: string): Entry {
   return { term: 0, index: 0, type: 0, data: Buffer.from(text) };

@@ -43,6 +43,7 @@ export { shellQuote } from "./shell-quote.ts";
 export * from "./sleep.ts";
 export * from "./slicer.ts";
 export { findDescriptor } from "./socket-descriptor.ts";
+export * from "./timer-grid.ts";
 export * from "./tls-report.ts";
 export * from "./transient-map.ts";
 export * from "./turns.ts";

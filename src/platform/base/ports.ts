@@ -18,6 +18,8 @@ export interface Clock {
   cpuMs?(): number;
   /** Calls `run` once after `delayMs`. Does not keep the process alive by itself. */
   after(delayMs: number, run: () => void): Timer;
+  /** Like `after`, at the nearest future multiple of `timerGridMs`. Use it through `afterAbout`. */
+  onGrid?(delayMs: number, run: () => void): Timer;
   /** Calls `run` after the IO events of this event loop iteration are handled, to batch the work of one iteration. */
   soon(run: () => void): void;
   /** Resolves after pending I/O has been handled. Long synchronous work awaits it between slices. */

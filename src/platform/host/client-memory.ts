@@ -1,5 +1,6 @@
 // Creates the memory budget of a member or proxy, and reports on it.
 import {
+  afterAbout,
   type Clock,
   type Logger,
   type MemoryAccount,
@@ -111,7 +112,7 @@ export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): Memo
       followPressure(budget, { excessBytes: excessBytes(), bytesMin });
     }
     largest.update(budget, nowMs);
-    clock.after(isBusy ? pollMs.busy : pollMs.idle, poll);
+    afterAbout(clock, isBusy ? pollMs.busy : pollMs.idle, poll);
   };
   poll();
   return budget;

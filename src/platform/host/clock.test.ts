@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
+import { afterAbout } from "../base/index.ts";
 import { RealClock } from "./clock.ts";
 
 /** Waits for a timer of the clock while keeping the process alive, as a listening server would. */
@@ -57,4 +58,33 @@ test("a pending timer does not keep the process alive", () => {
   `;
   const child = spawnSync(process.execPath, ["--input-type=module", "-e", script], { timeout: 30_000 });
   assert.equal(child.status, 0, String(child.stderr));
+});
+
+test("periodic timers share one wake-up, and one may cancel another during it", (t) => {
+  t.mock.method(performance, "now", () => 1_030);
+  const clock = new RealClock();
+  const after = t.mock.method(clock, "after", () => ({ cancel() {} }));
+  const ran: number[] = [];
+  afterAbout(clock, 430, () => timers[1]!.cancel());
+  const timers = [440, 470, 510, 530, 20].map((delayMs) => afterAbout(clock, delayMs, () => ran.push(delayMs)));
+  const wakeUps = after.mock.calls.map((call) => call.arguments);
+  assert.deepEqual(
+    wakeUps.map(([delayMs]) => delayMs),
+    [470, 570, 20],
+  );
+  wakeUps[0]![1]!();
+  assert.deepEqual(ran, [440, 510]);
+});
+
+test("a periodic timer that throws is reported, and does not stop those that share its wake-up", (t) => {
+  t.mock.method(performance, "now", () => 0);
+  const clock = new RealClock();
+  const after = t.mock.method(clock, "after", () => ({ cancel() {} }));
+  const next = t.mock.fn();
+  afterAbout(clock, 100, () => assert.fail("broken"));
+  afterAbout(clock, 100, next);
+  const queued = t.mock.method(globalThis, "queueMicrotask", () => {}, { times: 1 });
+  after.mock.calls[0]!.arguments[1]!();
+  assert.equal(next.mock.callCount(), 1);
+  assert.throws(queued.mock.calls[0]!.arguments[0]!, /broken/);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GarbageLimiter, SlackTrimmer, v8Heap } from "./garbage-limiter.ts";
+import { GarbageLimiter, pollWhileAwake, SlackTrimmer, v8Heap } from "./garbage-limiter.ts";
 
 const mib = 2 ** 20;
 
@@ -80,4 +80,27 @@ test("V8 frees buffers that were used for a while before they take a quarter of 
     limiter.poll();
     assert.ok(heap.usedBytes() - before < 32 * mib, `after ${n} MiB`);
   }
+});
+
+test("a poll waits for another event in an idle process, and for a timer in a busy one", (t) => {
+  const state = { nowMs: 0, polls: 0, delayMs: 20, waitsFor: "", resume() {} };
+  const wait = (waitsFor: string, resume: () => void) => ({ unref: () => Object.assign(state, { waitsFor, resume }) });
+  type Callback = (argument: unknown) => void;
+  t.mock.method(performance, "now", () => state.nowMs);
+  t.mock.method(globalThis, "setImmediate", (run: Callback, value: unknown) => wait("event", () => run(value)));
+  t.mock.method(globalThis, "setTimeout", (run: Callback, ms: number, value: unknown) =>
+    wait(`${ms} ms`, () => run(value)),
+  );
+  const wakeAfter = (ms: number) => {
+    state.nowMs += ms;
+    state.resume();
+    return [state.polls, state.waitsFor];
+  };
+  pollWhileAwake(() => ++state.polls && state.delayMs);
+  assert.deepEqual(wakeAfter(100), [2, "event"]);
+  for (let n = 0; n < 7; n++) assert.deepEqual(wakeAfter(1), [2, "event"]);
+  assert.deepEqual(wakeAfter(1), [2, "12 ms"]);
+  state.delayMs = 1;
+  assert.deepEqual(wakeAfter(12), [3, "1 ms"]);
+  t.mock.restoreAll();
 });

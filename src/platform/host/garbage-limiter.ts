@@ -80,7 +80,7 @@ export class GarbageLimiter {
 }
 
 /** Memory that is free only between two collections is needed again soon, so it must stay free for several polls. */
-const slack = { bytesMax: 32 << 20, polls: 6, pollMs: 5_000 };
+const slack = { bytesMax: 4 << 20, polls: 6, pollMs: 5_000 };
 
 interface Allocator extends Pick<Heap, "trim"> {
   /** Returns the resident memory that V8 does not account for: free pages of malloc, and native allocations. */
@@ -148,8 +148,26 @@ export function limitGarbage(): void {
   }
   const limiter = new GarbageLimiter(v8Heap(), limitBytes);
   running = limiter;
-  const poll = (): void => void setTimeout(poll, limiter.poll()).unref();
-  poll();
+  pollWhileAwake(() => limiter.poll());
+}
+
+/** A process that runs this many iterations of its event loop between two polls is busy, and a timer costs it less. */
+const iterationsMax = 8;
+
+/**
+ * Repeats `poll` after the delay that it returns, but wakes no idle process for that, since garbage arises only while
+ * the event loop runs. An unreferenced immediate waits for the next iteration that some other event causes.
+ */
+export function pollWhileAwake(poll: () => number): void {
+  const delayMs = poll();
+  const dueMs = performance.now() + delayMs;
+  const check = (iterations: number): void => {
+    const leftMs = dueMs - performance.now();
+    if (leftMs <= 0) pollWhileAwake(poll);
+    else if (delayMs < pollMs.max || iterations >= iterationsMax) setTimeout(pollWhileAwake, leftMs, poll).unref();
+    else setImmediate(check, iterations + 1).unref();
+  };
+  check(0);
 }
 
 export function v8Heap(): Heap {

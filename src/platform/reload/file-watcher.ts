@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../base/index.ts";
+import { afterAbout, type Clock, type Timer } from "../base/index.ts";
 import { readFingerprint } from "./fingerprint.ts";
 
 /** The longest delay between the poll that finds a change and the poll that confirms it. */
@@ -47,7 +47,7 @@ export class FileWatcher {
   start(listener: FileListener): void {
     if (this.#isStopped || this.#paths.length === 0) return;
     const { clock, pollIntervalMs } = this.#options;
-    this.#timer = clock.after(this.#isSettling ? Math.min(pollIntervalMs, settleMsMax) : pollIntervalMs, () => {
+    this.#timer = afterAbout(clock, this.#isSettling ? Math.min(pollIntervalMs, settleMsMax) : pollIntervalMs, () => {
       void this.#poll(listener).finally(() => this.start(listener));
     });
   }

@@ -2,7 +2,7 @@
 // list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
 // clients would see no keys.
 import { readFile, rm } from "node:fs/promises";
-import { type Clock, type Logger, SharedRuns } from "../../platform/base/index.ts";
+import { afterAbout, type Clock, type Logger, SharedRuns } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { formatMembersLine, peersFilePath, replaceFile } from "../../platform/host/index.ts";
 import type { BootstrapDeps } from "../bootstrap/index.ts";
@@ -60,7 +60,7 @@ export function maintainPeersFile(
     });
   const again = (): void => {
     void save();
-    clock.after(intervalMs, again);
+    afterAbout(clock, intervalMs, again);
   };
   again();
   return save;

@@ -1,4 +1,4 @@
-import { applianceVersion, type Clock, formatHexId, type Severity } from "../../platform/base/index.ts";
+import { afterAbout, applianceVersion, type Clock, formatHexId, type Severity } from "../../platform/base/index.ts";
 import type { SystemdNotify } from "../../platform/host/index.ts";
 import type { Member } from "../core/index.ts";
 import type { MemberTls } from "../service/index.ts";
@@ -25,7 +25,7 @@ export function reportStatus(
     const line = statusLine(source);
     if (line !== reported) notify.status(line);
     reported = line;
-    clock.after(intervalMs, report);
+    afterAbout(clock, intervalMs, report);
   };
   report();
 }

@@ -1,7 +1,14 @@
 import type { Server as HttpServer } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { type Clock, type MemoryBudget, type Timer, Turns, unlimitedBudget } from "../../platform/base/index.ts";
+import {
+  afterAbout,
+  type Clock,
+  type MemoryBudget,
+  type Timer,
+  Turns,
+  unlimitedBudget,
+} from "../../platform/base/index.ts";
 import { type ConnectionOptions, Http2Connection, unlimitedStreams } from "./connection.ts";
 import type { ConnectionError } from "./error-code.ts";
 import { FirstHeads } from "./first-heads.ts";
@@ -133,7 +140,7 @@ export class Http2Server {
 
   /** Runs only while there are connections. */
   #armSweep(): void {
-    this.#sweepTimer ??= this.#options.clock.after(this.#limits.sweepMs, () => {
+    this.#sweepTimer ??= afterAbout(this.#options.clock, this.#limits.sweepMs, () => {
       this.#sweepTimer = undefined;
       for (const preface of [...this.#prefaces]) preface.sweep();
       for (const connection of [...this.#connections]) connection.sweep();

@@ -140,7 +140,7 @@ export const memberSettings = {
     flag: "backend-batch-interval",
     kind: durationMs,
     default: "0s",
-    zeroMeans: "100ms",
+    zeroMeans: "1s",
     group: "member",
     help: "Maximum time between backend commits",
   }),

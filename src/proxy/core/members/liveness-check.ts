@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../../../platform/base/index.ts";
+import { afterAbout } from "../../../platform/base/index.ts";
 import type { Http2ClientConnection } from "../../../wire/http2/index.ts";
 import { upstreamLimits } from "../limits.ts";
 
@@ -36,7 +37,7 @@ export class LivenessCheck {
   /** Call this with a request that a live member responds to at once. */
   expectResponse(): void {
     if (!this.isWaiting) this.#received = { chunks: this.#connection.receivedChunks, forMs: 0 };
-    this.#timer ??= this.#deps.clock.after(upstreamLimits.pollMs, () => this.#check());
+    this.#timer ??= afterAbout(this.#deps.clock, upstreamLimits.pollMs, () => this.#check());
   }
 
   stop(): void {
@@ -55,6 +56,6 @@ export class LivenessCheck {
       this.#onDead(`it has sent nothing for ${this.#received.forMs} ms`);
     } else if (writeTimeoutMs > 0 && this.#accepted.forMs > writeTimeoutMs) {
       this.#onDead(`it has accepted nothing for ${this.#accepted.forMs} ms`);
-    } else if (this.isWaiting || bytes !== undefined) this.#timer = clock.after(pollMs, () => this.#check());
+    } else if (this.isWaiting || bytes !== undefined) this.#timer = afterAbout(clock, pollMs, () => this.#check());
   }
 }

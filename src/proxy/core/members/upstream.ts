@@ -7,6 +7,7 @@ import {
   Status,
 } from "../../../client/policy/index.ts";
 import type { MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import { afterAbout } from "../../../platform/base/index.ts";
 import { pushLimits } from "../../../wire/http/index.ts";
 import { upstreamLimits } from "../limits.ts";
 import { classifyHealth, type Health, isClearlyBetter, type MemberReport } from "./classify-health.ts";
@@ -212,7 +213,7 @@ export class Upstream implements Member {
     if (result !== "silent") this.#update(result, sentMs);
     while (isCurrent() && this.canPush && (await this.#readPushed(link)));
     if (!isCurrent()) return;
-    this.#pollTimer = clock.after(upstreamLimits.pollMs, () => {
+    this.#pollTimer = afterAbout(clock, upstreamLimits.pollMs, () => {
       const { links } = this.dialer;
       if (isCurrent()) void this.#follow(links.find(({ isSilent }) => !isSilent) ?? links[0]!);
     });

@@ -1,5 +1,12 @@
-import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
-import { type EtcdError, etcdError, TransientMap } from "../../../platform/base/index.ts";
+import {
+  afterAbout,
+  type Clock,
+  type EtcdError,
+  etcdError,
+  type MonotonicMs,
+  type Timer,
+  TransientMap,
+} from "../../../platform/base/index.ts";
 import type { RaftNode } from "../../../raft/index.ts";
 import { leaderlessRequestsMax, pendingProposalBytesMax, pendingProposalsMax } from "../options/limits.ts";
 
@@ -184,7 +191,7 @@ export class Proposals {
   }
 
   #arm(): void {
-    this.#timer ??= this.#options.clock.after(deadlineCheckMs, () => {
+    this.#timer ??= afterAbout(this.#options.clock, deadlineCheckMs, () => {
       this.#timer = undefined;
       this.#failOverdue();
       if (this.count > 0) this.#arm();

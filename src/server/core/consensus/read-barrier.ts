@@ -1,4 +1,4 @@
-import { type Clock, etcdError, type Timer } from "../../../platform/base/index.ts";
+import { afterAbout, type Clock, etcdError, type Timer } from "../../../platform/base/index.ts";
 import type { ReadIndexResult } from "../../../raft/index.ts";
 
 /** The raft node's functions for linearizable reads. */
@@ -185,7 +185,7 @@ export class ReadBarrier {
   }
 
   #arm(): void {
-    this.#timer ??= this.#clock.after(retryMs, () => {
+    this.#timer ??= afterAbout(this.#clock, retryMs, () => {
       this.#timer = undefined;
       this.#dropOverdue();
       if (this.#round !== undefined) {

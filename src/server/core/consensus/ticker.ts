@@ -1,4 +1,4 @@
-import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import { type Clock, type MonotonicMs, type Timer, timerGridMs } from "../../../platform/base/index.ts";
 
 /**
  * Ticks at a steady rate. Ticks missed while the event loop or the machine was stalled are not replayed. A burst of
@@ -30,11 +30,15 @@ export class Ticker {
   #arm(): void {
     const nowMs = this.#clock.monotonicMs();
     if (this.#dueMs <= nowMs) this.#dueMs = nowMs + this.#intervalMs;
-    this.#timer = this.#clock.after(this.#dueMs - nowMs, () => {
+    const clock = this.#clock;
+    const isOnGrid = clock.onGrid !== undefined && this.#intervalMs % timerGridMs === 0;
+    if (isOnGrid) this.#dueMs = Math.round(this.#dueMs / timerGridMs) * timerGridMs;
+    const run = (): void => {
       const lateMs = this.#clock.monotonicMs() - this.#dueMs;
       this.#dueMs += this.#intervalMs;
       this.#arm();
       this.#tick(lateMs);
-    });
+    };
+    this.#timer = isOnGrid ? clock.onGrid!(this.#dueMs - nowMs, run) : clock.after(this.#dueMs - nowMs, run);
   }
 }

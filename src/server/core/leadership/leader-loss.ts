@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../../../platform/base/index.ts";
+import { afterAbout, type Clock, type Timer } from "../../../platform/base/index.ts";
 
 interface LeaderLossDeps {
   readonly clock: Clock;
@@ -38,7 +38,7 @@ export class LeaderLoss {
 
   #arm(): void {
     const { clock, electionTimeoutMs, leader } = this.#deps;
-    this.#timer = clock.after(electionTimeoutMs, () => {
+    this.#timer = afterAbout(clock, electionTimeoutMs, () => {
       this.#arm();
       this.#leaderless = leader() === 0n ? this.#leaderless + 1 : 0;
       if (this.#leaderless < electionTimeoutsMax) return;

@@ -1,4 +1,5 @@
 import {
+  afterAbout,
   type Clock,
   errorMessage,
   type LogFields,
@@ -44,7 +45,7 @@ export class LeaseExpirer {
   }
 
   #arm(): void {
-    this.#timer = this.#deps.clock.after(leaseExpiryIntervalMs, () => {
+    this.#timer = afterAbout(this.#deps.clock, leaseExpiryIntervalMs, () => {
       void this.#pass().then(() => {
         if (!this.#stopped) this.#arm();
       });

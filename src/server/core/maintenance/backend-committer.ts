@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../../../platform/base/index.ts";
+import { afterAbout, type Clock, type Timer } from "../../../platform/base/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
 
 interface BackendCommitterOptions {
@@ -49,7 +49,7 @@ export class BackendCommitter {
 
   #arm(): void {
     if (this.#stopped) return;
-    this.#timer ??= this.#deps.clock.after(this.#options.intervalMs, () => {
+    this.#timer ??= afterAbout(this.#deps.clock, this.#options.intervalMs, () => {
       this.#timer = undefined;
       this.#commit();
     });

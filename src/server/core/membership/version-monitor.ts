@@ -1,4 +1,4 @@
-import { type Clock, errorMessage, type Logger, type Timer } from "../../../platform/base/index.ts";
+import { afterAbout, type Clock, errorMessage, type Logger, type Timer } from "../../../platform/base/index.ts";
 import { isKnownToAll } from "../../../store/apply/index.ts";
 import { isDowngraded, type MemberVersion, nextClusterVersion } from "../../../store/membership/index.ts";
 import { membershippb } from "../../../wire/protobuf/index.ts";
@@ -55,7 +55,7 @@ export class VersionMonitor {
   #arm(): void {
     this.#timer?.cancel();
     if (this.#stopped || !this.#deps.raft.isLeader) return;
-    this.#timer = this.#deps.clock.after(versionIntervalMs, () => this.checkNow());
+    this.#timer = afterAbout(this.#deps.clock, versionIntervalMs, () => this.checkNow());
   }
 
   async #check(): Promise<void> {

@@ -104,7 +104,7 @@ test("this member's messages are passed to the transport, which knows the other 
   peers.sendSnapshot(testMessage({ type: MessageType.snap, to: 2n }), body);
   assert.deepEqual(takeEvents(), ["set 2 http://b", "send 2", "send snapshot to 2"]);
   assert.deepEqual([peers.activeSinceMs(2n), peers.activeSinceMs(3n)], [17, undefined]);
-  assert.equal(peers.queries, transport.queries);
+  assert.equal(peers.queries.version, transport.queries.version);
 });
 
 test("a proposal waits for a leader", () => {

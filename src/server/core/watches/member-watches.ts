@@ -1,5 +1,4 @@
-import type { Clock, Random, Timer } from "../../../platform/base/index.ts";
-import { Slicer } from "../../../platform/base/index.ts";
+import { afterAbout, type Clock, type Random, Slicer, type Timer } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import type { PageLease, WriteResult } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
@@ -65,7 +64,7 @@ export class MemberWatches {
     const { hub, clock, metrics, progressNotifyMs } = this.#deps;
     if (this.#timer !== undefined || this.#stopped || !hub.hasStreams) return;
     const tickMs = Math.min(tickMsMax, Math.max(tickMsMin, Math.floor(progressNotifyMs / 10)));
-    this.#timer = clock.after(tickMs, () => {
+    this.#timer = afterAbout(clock, tickMs, () => {
       this.#timer = undefined;
       const startMs = clock.monotonicMs();
       if (hub.tick(startMs)) {

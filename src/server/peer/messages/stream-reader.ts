@@ -1,5 +1,6 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import {
+  afterAbout,
   type Clock,
   errorMessage,
   formatHexId,
@@ -211,7 +212,7 @@ export class StreamReader {
   /** The check is deferred with `soon`, so that data that arrived while this process was suspended is read first. */
   #silenceTimer(attempt: Attempt, waitMs: number): Timer {
     const { clock } = this.#options.deps;
-    return clock.after(waitMs, () => clock.soon(() => this.#checkIdle(attempt)));
+    return afterAbout(clock, waitMs, () => clock.soon(() => this.#checkIdle(attempt)));
   }
 
   #checkIdle(attempt: Attempt): void {

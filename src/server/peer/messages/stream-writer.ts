@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import { afterAbout, type Clock, type MonotonicMs, type Timer } from "../../../platform/base/index.ts";
 import { type Message, MessageType } from "../../../raft/index.ts";
 import { estimatedBytes } from "../codec/message.ts";
 import type { StreamEncoder } from "../codec/msgapp.ts";
@@ -130,7 +130,7 @@ export class StreamWriter {
   }
 
   #heartbeatTimer(): Timer {
-    return this.#options.clock.after(linkHeartbeatMs, () => this.#tick());
+    return afterAbout(this.#options.clock, linkHeartbeatMs, () => this.#tick());
   }
 
   #tick(): void {

@@ -1,4 +1,5 @@
 import {
+  afterAbout,
   type Clock,
   EtcdError,
   type EtcdErrorKind,
@@ -201,7 +202,7 @@ export class Prober {
   add(id: bigint): void {
     this.#timers.set(
       id,
-      this.#options.clock.after(probeIntervalMs, () => {
+      afterAbout(this.#options.clock, probeIntervalMs, () => {
         void Promise.all([this.#probe(id), this.#redial(id)]).finally(() => {
           if (this.#timers.has(id)) this.add(id);
         });

@@ -1,7 +1,9 @@
 // What a member polls on its machine.
+import { readFileSync } from "node:fs";
 import { readFile, readlink, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { applianceVersion } from "../../../platform/base/index.ts";
+import { readFingerprint } from "../../../platform/reload/index.ts";
 
 export interface MachineFacts {
   /** The usage of the fullest disk, as `df` shows it, or undefined if it is unknown. */
@@ -19,14 +21,18 @@ export async function readMachineFacts(directories: readonly string[]): Promise<
   return {
     space,
     installed: await readInstalledRelease().catch(() => applianceVersion),
-    cpuWaitMs: await readCpuWaitMs(),
+    cpuWaitMs: readCpuWaitMs(),
   };
 }
 
 /** The file describes the main thread: nanoseconds on a CPU, nanoseconds in a run queue, and the number of slices. */
-async function readCpuWaitMs(): Promise<number | undefined> {
-  const waitNs = (await readFile("/proc/self/schedstat", "utf8").catch(() => "")).split(" ")[1];
-  return waitNs === undefined ? undefined : Number(waitNs) / 1e6;
+function readCpuWaitMs(): number | undefined {
+  try {
+    // /proc never blocks, and the thread pool would cost four wake-ups.
+    return Number(readFileSync("/proc/self/schedstat", "utf8").split(" ")[1]) / 1e6;
+  } catch {
+    return undefined;
+  }
 }
 
 async function readSpace(path: string): Promise<MachineFacts["space"]> {
@@ -36,6 +42,8 @@ async function readSpace(path: string): Promise<MachineFacts["space"]> {
   return { usedPercent: Math.floor((100 * used) / (used + bavail)), freeBytes: bavail * bsize };
 }
 
+let manifest: { readonly fingerprint: string; readonly release: unknown } | undefined;
+
 /**
  * A build records its release in a package.json next to its Node binary. The single executable has no such file, so it
  * can only detect that it has been replaced.
@@ -44,6 +52,10 @@ async function readInstalledRelease(): Promise<string | null> {
   if (process.getBuiltinModule("node:sea").isSea()) {
     return (await readlink("/proc/self/exe")).endsWith(" (deleted)") ? null : applianceVersion;
   }
-  const manifest = JSON.parse(await readFile(join(dirname(process.execPath), "package.json"), "utf8"));
-  return typeof manifest.applianceVersion === "string" ? manifest.applianceVersion : applianceVersion;
+  const path = join(dirname(process.execPath), "package.json");
+  const fingerprint = await readFingerprint(path);
+  if (fingerprint !== manifest?.fingerprint) {
+    manifest = { fingerprint, release: JSON.parse(await readFile(path, "utf8")).applianceVersion };
+  }
+  return typeof manifest.release === "string" ? manifest.release : applianceVersion;
 }

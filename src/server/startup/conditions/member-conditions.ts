@@ -1,4 +1,5 @@
 import {
+  afterAbout,
   applianceVersion,
   type Clock,
   type ConditionReport,
@@ -103,7 +104,7 @@ export class MemberConditions {
     this.#missedPolls = new Map(missing.map(({ id }) => [id, (this.#missedPolls.get(id) ?? 0) + 1]));
     this.#machine = await readMachine();
     this.#measureCpuWait();
-    clock.after(pollIntervalMs, () => void this.#poll());
+    afterAbout(clock, pollIntervalMs, () => void this.#poll());
   }
 
   #measureCpuWait(): void {
