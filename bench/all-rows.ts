@@ -1,7 +1,7 @@
 import { rows as adverseRows } from "./cluster/adverse.ts";
-import { rows as lightLoadRows } from "./cluster/light-load.ts";
 import { clusterRows } from "./cluster/rows.ts";
 import { everydayRows } from "./everyday/rows.ts";
+import { rows as lightLoadRows } from "./fleet/light-load.ts";
 import { rows as fleetRows } from "./fleet/rows.ts";
 import { rows as manyKeysRows } from "./many-keys.ts";
 import { rows as proxyRows } from "./proxy.ts";

@@ -46,7 +46,7 @@ test("zero means the number that the help shows", async () => {
   const { settings } = await runIn({ argv: ["--snapshot-count=0"] });
   assert.equal(settings.snapshotCount, 100_000);
   assert.equal(settings.quotaBackendBytes, 2 * 1024 ** 3);
-  assert.equal(settings.backendBatchIntervalMs, 100);
+  assert.equal(settings.backendBatchIntervalMs, 1_000);
   assert.equal(settings.backendBatchLimit, 10_000);
   assert.equal(settings.watchProgressNotifyIntervalMs, 600_000);
   assert.equal(settings.warningUnaryRequestDurationMs, 300);

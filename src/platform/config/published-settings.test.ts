@@ -185,6 +185,6 @@ test("a negative duration, which upstream etcd accepts, causes a warning with it
   assert.deepEqual(errors, []);
   assert.deepEqual(warnings.map(({ message }) => message).sort(), [
     "a negative duration is treated as 0",
-    "a negative duration is treated as 100ms",
+    "a negative duration is treated as 1s",
   ]);
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import type { DelayReport } from "../peers/heartbeat-notes.ts";
+import type { DelayReport } from "./heartbeat-notes.ts";
 import { pauseMinMs, recoveryMs, StallDetector } from "./stall-detector.ts";
 
 const tickMs = 100;

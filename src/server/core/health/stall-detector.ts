@@ -1,5 +1,5 @@
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
-import type { HeartbeatNotes } from "../peers/heartbeat-notes.ts";
+import type { HeartbeatNotes } from "./heartbeat-notes.ts";
 
 /** What a leader's health depends on, and how it can transfer leadership. */
 interface StallDetectorDeps {

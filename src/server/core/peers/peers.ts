@@ -2,10 +2,10 @@ import type { Clock, MonotonicMs, Random } from "../../../platform/base/index.ts
 import type { Message, RaftError, RaftNode, ReceivedMessage } from "../../../raft/index.ts";
 import type { BatchedTtl, PeerHandler, PeerQueries, PeerTransport, SnapshotBody, StoreKind } from "../../peer/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
+import { HeartbeatNotes } from "../health/heartbeat-notes.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import { AppendStats } from "./append-stats.ts";
-import { HeartbeatNotes } from "./heartbeat-notes.ts";
 import { Inbox } from "./inbox.ts";
 import { PeerRegistry } from "./peer-registry.ts";
 import { StreamedRenewals } from "./streamed-renewals.ts";

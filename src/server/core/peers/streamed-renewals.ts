@@ -1,5 +1,5 @@
 // Batches of lease renewals as messages on the raft stream (decision 0045). `index` identifies the request, and
-// `context` has the lease IDs or the TTLs as in peer/queries/renewal-batch.ts. `reject` means that the batch has failed.
+// `context` has the lease IDs or the TTLs as in peer/queries/renewal-batch.ts. `reject` means that it has failed.
 
 import { etcdError, type Random } from "../../../platform/base/index.ts";
 import { type Message, messageFrom, type RaftNode, type ReceivedMessage } from "../../../raft/index.ts";

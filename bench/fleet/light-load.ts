@@ -1,14 +1,14 @@
 // The CPU time of three members under the load of a small service discovery cluster.
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Application } from "../fleet/application.ts";
+import { Cluster } from "../cluster/cluster.ts";
 import { pace } from "../load/pace.ts";
 import type { Measured } from "../measured.ts";
 import { options } from "../options.ts";
 import { type Row, sharedRun } from "../row.ts";
 import type { ServerKind } from "../servers.ts";
 import { usageSince } from "../usage.ts";
-import { Cluster } from "./cluster.ts";
+import { Application } from "./application.ts";
 
 /** Each renews its lease once a second. */
 const applicationCount = 57;
