@@ -79,8 +79,11 @@ export class GarbageLimiter {
   }
 }
 
-/** Memory that is free only between two collections is needed again soon, so it must stay free for several polls. */
-const slack = { bytesMax: 4 << 20, polls: 6, pollMs: 5_000 };
+/**
+ * Memory that is free only between two collections is needed again soon, so it must stay free for several polls. A trim
+ * can pause a busy member for 20 ms, which a few megabytes do not justify.
+ */
+const slack = { bytesMax: 32 << 20, polls: 6, pollMs: 5_000 };
 
 interface Allocator extends Pick<Heap, "trim"> {
   /** Returns the resident memory that V8 does not account for: free pages of malloc, and native allocations. */
