@@ -44,14 +44,6 @@ export const publishedGroups: readonly Group[] = [
     ],
   },
   {
-    title: "A light load, three members",
-    entries: [
-      { name: "light load: CPU, cold", title: "Light load: CPU time, first 20 s" },
-      { name: "light load: CPU, warm", title: "Light load: CPU time, fourth minute" },
-      { name: "light load: CPU when idle afterwards", title: "Light load: CPU time when idle afterwards" },
-    ],
-  },
-  {
     title: "One member",
     entries: [
       { name: "everyday: lists of 500 keys x 8 KB, 4 concurrent", title: "Lists of 500 × 8 KB, 4 clients" },
@@ -84,8 +76,6 @@ export const publishedGroups: readonly Group[] = [
       { name: "distant: p99 of linearizable reads", title: "50 ms between members: p99 of reads" },
       { name: "busy host: p99 of puts", title: "Busy host: p99 of puts" },
       { name: "busy host: p99 of linearizable reads", title: "Busy host: p99 of reads" },
-      { name: "overloaded host, cold: p99 of puts", title: "Overloaded host: p99 of puts, first 30 s" },
-      { name: "overloaded host, warm: p99 of puts", title: "Overloaded host: p99 of puts, after a minute" },
     ],
   },
   {
