@@ -23,7 +23,10 @@ const rareStates = [
 ];
 
 test("known seeds pass all checks, reach every rare state, and repeat exactly", async (t) => {
-  const reports = await passingRuns([3, 9, 10, 12, 16, 182, 50_031, 50_042, 50_060, 50_093, 50_119, 132], options);
+  const reports = await passingRuns(
+    [3, 9, 10, 12, 16, 182, 483, 495, 50_031, 50_042, 50_060, 50_093, 50_119, 132],
+    options,
+  );
   t.diagnostic(summary(reports));
   assert.deepEqual(
     rareStates.filter((state) => !reports.some(({ faults }) => faults.has(state))),
