@@ -33,3 +33,22 @@ test("background work rests for a limited time if the thread has waited for a CP
 test("background work keeps its pace on a thread that is merely busy", async () => {
   assert.deepEqual(await listSleeps({ ranMs: 50, waitedMs: 1 }), []);
 });
+
+test("a slice of background work lasts as long as the other work before it, within limits", async () => {
+  for (const [otherMs, expectedMs] of [
+    [0, 0.5],
+    [2, 2],
+    [50, 5],
+  ] as const) {
+    let nowMs = 0;
+    const runOthers = async () => {
+      nowMs += otherMs;
+    };
+    const slicer = new BackgroundSlicer(
+      Object.assign(new ManualClock(), { monotonicMs: () => nowMs, yield: runOthers }),
+    );
+    await slicer.pause();
+    while (!slicer.isDue) nowMs += 0.25;
+    assert.equal(nowMs - otherMs, expectedMs);
+  }
+});
