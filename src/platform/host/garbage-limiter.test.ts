@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test } from "node:test";
+import { buildSync } from "esbuild";
 import { GarbageLimiter, pollWhileAwake, SlackTrimmer, v8Heap } from "./garbage-limiter.ts";
 
 const mib = 2 ** 20;
@@ -103,4 +105,26 @@ test("a poll waits for another event in an idle process, and for a timer in a bu
   state.delayMs = 1;
   assert.deepEqual(wakeAfter(12), [3, "1 ms"]);
   t.mock.restoreAll();
+});
+
+test("freeing a buffer discards no optimized code once the server has started", () => {
+  // The code is bundled, because Node frees buffers itself when it strips types.
+  const entryPoints = [`${import.meta.dirname}/garbage-limiter.ts`];
+  const { outputFiles } = buildSync({ entryPoints, bundle: true, platform: "node", format: "esm", write: false });
+  const staysOptimized = (start: string) => {
+    const script = `
+      ${outputFiles[0]!.text}
+      ${start};
+      {
+        const [read, bytes] = [(from) => from[0], Buffer.alloc(128)];
+        %PrepareFunctionForOptimization(read);
+        read(bytes);
+        %OptimizeFunctionOnNextCall(read);
+        read(bytes);
+        Buffer.alloc(128).subarray(1).buffer.transfer(0);
+        process.stdout.write(String(%ActiveTierIsTurbofan(read)));
+      }`;
+    return String(execFileSync(process.execPath, ["--allow-natives-syntax", "--input-type=module"], { input: script }));
+  };
+  assert.deepEqual([staysOptimized(""), staysOptimized("limitGarbage()")], ["false", "true"]);
 });

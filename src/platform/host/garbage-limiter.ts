@@ -2,6 +2,7 @@
 // memory, the process requests collections itself.
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { freeMemory } from "../base/index.ts";
 import { adaptHeapHeadroom } from "./heap-headroom.ts";
 import { memoryLimitBytes } from "./memory.ts";
 import { readAnonymousBytes } from "./memory-pressure.ts";
@@ -142,6 +143,9 @@ export function collectGarbage(): void {
  * collections become more frequent than V8's default, and with ample memory less frequent.
  */
 export function limitGarbage(): void {
+  // When a process first frees a buffer in this way, V8 discards all optimized code that uses buffers. At the start
+  // there is little of it. At the first scrub or compaction, all members would recompile under load at the same time.
+  freeMemory(new ArrayBuffer(1));
   const limitBytes = memoryLimitBytes();
   if (limitBytes >= ampleMemoryBytes) {
     adaptHeapHeadroom();
