@@ -9,6 +9,8 @@ import { type Usage, usageSince } from "./usage.ts";
 export interface Measured extends Partial<Usage> {
   /** Infinity if the servers did not survive the load. */
   readonly value: number;
+  /** The lowest and the highest value, if `value` is the median of several runs. */
+  readonly range?: readonly [number, number];
   readonly p50Ms?: number;
   readonly p99Ms?: number;
   readonly cpuSeconds: number;
@@ -32,9 +34,11 @@ export async function measureUsage(
 
 /** The median of each figure on its own. */
 export function medianOfRuns(runs: readonly Measured[]): Measured {
-  const fields = Object.keys(runs[0]!) as (keyof Measured)[];
+  const fields = Object.keys(runs[0]!) as Exclude<keyof Measured, "range">[];
   const medians = fields
     .filter((field) => typeof runs[0]![field] === "number")
     .map((field) => [field, Float64Array.from(runs, (run) => run[field]!).sort()[Math.floor(runs.length / 2)]]);
-  return Object.fromEntries(medians);
+  const values = runs.map(({ value }) => value);
+  const range = [Math.min(...values), Math.max(...values)];
+  return { ...Object.fromEntries(medians), ...(runs.length > 1 && { range }) };
 }

@@ -47,7 +47,7 @@ export function formatRow(outcome: Outcome): string {
   const sign = row.better === "more" ? ">=" : "<=";
   return tableLine([
     row.name,
-    ...both(({ value }) => (Number.isFinite(value) ? `${formatNumber(value)} ${row.unit}` : "killed or stalled")),
+    ...both((measured) => formatValue(measured, row.unit)),
     formatRatio(ratio),
     `${sign} ${row.target} ${row.targetOf === "appliance" ? row.unit : "x"}`,
     formatVerdict(outcome),
@@ -59,6 +59,11 @@ export function formatRow(outcome: Outcome): string {
     ...both(formatMemory),
     String(rounds),
   ]);
+}
+
+function formatValue({ value, range }: Measured, unit: string): string {
+  if (!Number.isFinite(value)) return "killed or stalled";
+  return `${formatNumber(value)} ${unit}${range === undefined ? "" : ` (${range.map(formatNumber).join("–")})`}`;
 }
 
 function formatNumber(value: number): string {

@@ -33,7 +33,8 @@ function describeConditions(): string {
   const gibibytes = Math.round(totalmem() / 2 ** 30);
   const day = new Date().toISOString().slice(0, 10);
   const { rounds } = options;
-  const how = rounds === undefined ? "" : rounds === 1 ? ", once per row" : `, as the median of ${rounds} rounds`;
+  const how =
+    rounds === undefined ? "" : rounds === 1 ? ", once per row" : `, as medians of ${rounds} runs with their range`;
   return `${versions}, measured on ${day}${how}.\nMachine: ${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${gibibytes} GiB.`;
 }
 

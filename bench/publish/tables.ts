@@ -15,9 +15,10 @@ export function formatHeadlines(groups: readonly Group<Entry>[]): string {
 
 function formatTable(entries: readonly Entry[]): string {
   const lines = entries.map(({ title, outcome }) => {
-    const values = [outcome.upstream!, outcome.appliance].map(
-      ({ value }) => `${figure.format(value)} ${outcome.row.unit}`,
-    );
+    const values = [outcome.upstream!, outcome.appliance].map(({ value, range }) => {
+      const median = `${figure.format(value)} ${outcome.row.unit}`;
+      return range === undefined ? median : `${median} (${range.map(figure.format).join("–")})`;
+    });
     const { winner, factor } = compare(outcome);
     const better = winner === "neither" ? "about equal" : `${winner}, ${formatFactor(factor)}`;
     return `| ${[title, ...values, better].join(" | ")} |`;

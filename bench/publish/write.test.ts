@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { allRows } from "../all-rows.ts";
+import { medianOfRuns } from "../measured.ts";
 import type { Outcome } from "../report.ts";
 import { publishedGroups } from "./selection.ts";
 import { writeResults } from "./write.ts";
@@ -44,6 +45,13 @@ test("the pages name the better server, whether more or less is better, and keep
     assert.match(text, /^Before\.\n.*\nAfter\.\n$/s);
     assert.doesNotMatch(text, /Old|about equal/);
   }
+});
+
+test("a figure of several runs is their median, with their range", async (t) => {
+  const { write, read } = await createRepository(t);
+  const appliance = medianOfRuns([9000, 1500, 2000].map((value) => ({ value, cpuSeconds: 1, rssBytes: 1 })));
+  write(outcomesWith(0).map((outcome) => ({ ...outcome, appliance })));
+  assert.ok(read("docs/benchmarks.md").includes("| 1,000 s | 2,000 s (1,500–9,000) | upstream, 2.0× |"));
 });
 
 test("the chart draws the same factor equally long, on the side of the better server", async (t) => {
