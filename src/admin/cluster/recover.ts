@@ -149,8 +149,9 @@ function checkMostUpToDate({ members, own }: Survey, isKept: (member: Survivor) 
   const unreported = compared.find(({ has }) => has === "unreported");
   if (unreported !== undefined) {
     const text = `${unreported.shown} runs upstream etcd, and has not sent ${own.name} a vote request with its log position`;
-    const advice = `compare the revision of "etcdutl snapshot status" for member/snap/db there with that of ${own.name}`;
-    throw failure(`${text}: ${advice}, and exclude it with --without ${unreported.name}`);
+    // Revisions cannot decide this, because they omit the entries that are only in the WAL.
+    const advice = "import its data into an appliance, which reports its position, and run this command again";
+    throw failure(`${text}: ${advice}; --without ${unreported.name} loses any writes that only it has`);
   }
   const most = compared.find(
     ({ has }) => isAhead(has, own.has) && !compared.some((other) => isAhead(other.has, has as LogEnd)),
