@@ -1,4 +1,4 @@
-// Decides what a member does about its data. It is pure, and docs/storage.md has it as a table. A plan covers both the
+// Decides what a member does about its data. It is pure, and docs/storage.md lists the rules. A plan covers both the
 // WAL and the backend, so nothing is changed for the sake of one while the other would still prevent a start.
 import { humanBytes } from "../../../platform/base/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
