@@ -61,6 +61,16 @@ test("a proposal has none of the client's unknown fields, wherever they are", ()
   }
 });
 
+// Upstream up to 3.7.4 takes such a field for "all keys from this one on", so it would delete more than an appliance.
+test("a proposal omits an empty range end that the client has sent explicitly", () => {
+  const propose = (hex: string) => {
+    const deleteRange = etcdserverpb.DeleteRangeRequest.decode(Buffer.from(hex, "hex"));
+    const txn = TxnRequest.create({ success: [RequestOp.create({ requestDeleteRange: deleteRange })] });
+    return [{ deleteRange }, { txn }].map((fields) => encodeEntry(InternalRaftRequest.create(fields)));
+  };
+  assert.deepEqual(propose("0a016b1200"), propose("0a016b"));
+});
+
 test("a v2 request is recognised, and a corrupt v3 request is not mistaken for one", () => {
   for (const method of ["PUT", "POST", "DELETE", "QGET", "SYNC"]) {
     const request = Request.create({ id: 1n, method, path: "/1/a" });
