@@ -1,5 +1,6 @@
-// `npm run release [-- --out <dir>]`: creates dist/release/<version> with the deb, rpm, tarball and image of each
-// architecture, the npm package, source maps, an SBOM and SHA256SUMS. See "Releases" in CONTRIBUTING.md.
+// `npm run release [-- --out <dir>] [--signing-key <key>]`: creates dist/release/<version> with the deb, rpm, tarball
+// and image of each architecture, the npm package, source maps, an SBOM, a report of the checks and SHA256SUMS. With a
+// key, the directory is also a repository for apt and dnf. See "Releases" in CONTRIBUTING.md.
 import { readFile, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -10,6 +11,7 @@ import { buildPackage, packageFormats } from "./package/build-package.ts";
 import { type Architecture, architectures, findMaintainer, identity, root } from "./package/identity.ts";
 import { platformParts } from "./package/platform-parts.ts";
 import { requireTools, run } from "./package/tools.ts";
+import { formatCheckReport } from "./release/check-report.ts";
 import { checkTree } from "./release/check-tree.ts";
 import {
   bundledComponent,
@@ -20,7 +22,11 @@ import {
 } from "./release/components.ts";
 import { packSourceMaps } from "./release/pack-source-maps.ts";
 import { type Staging, writeRelease } from "./release/release-directory.ts";
+import { repositoryTools, writeRepositories } from "./release/repositories.ts";
 import { type Artefact, formatSbom } from "./release/sbom.ts";
+import { SigningKey } from "./release/signing-key.ts";
+import { CommitRecords } from "./test/commit-records.ts";
+import { listFullSteps } from "./test/full-steps.ts";
 
 interface Build extends Staging {
   /** The output of `npm run build`. */
@@ -68,7 +74,7 @@ async function buildNpmPackage({ outDir }: Staging): Promise<Artefact> {
 
 async function main(): Promise<void> {
   const { version } = identity;
-  const { values } = parseArgs({ options: { out: { type: "string" } } });
+  const { values } = parseArgs({ options: { out: { type: "string" }, "signing-key": { type: "string" } } });
   const target = resolve(values.out ?? join(root, "dist", "release", version));
   const commit = checkTree(root, version);
   const checkUnchanged = (): void => {
@@ -77,8 +83,13 @@ async function main(): Promise<void> {
   };
   const maintainer = findMaintainer();
   requireAllTools();
-  await writeRelease({ root, target }, async (staging) => {
+  const key = values["signing-key"] === undefined ? undefined : await SigningKey.find(values["signing-key"]);
+  if (key !== undefined) requireTools(repositoryTools);
+  await writeRelease({ root, target, key }, async (staging) => {
     console.log(`releasing ${version}, commit ${formatCommit(commit)}, maintainer ${maintainer}`);
+    const checks = formatCheckReport(new CommitRecords(root, staging.work), listFullSteps(staging.work));
+    console.log(checks);
+    await writeFile(join(staging.outDir, "CHECKS.txt"), checks);
     const dist = join(staging.work, "programs");
     const mapsDir = join(staging.work, `etcd-appliance-${version}-source-maps`);
     const { bundled } = await buildFromSource(dist, { commit: formatCommit(commit), mapsDir });
@@ -92,10 +103,11 @@ async function main(): Promise<void> {
       if (result.status === "rejected") throw result.reason;
       artefacts.push(...result.value);
     }
+    if (key !== undefined) await writeRepositories(staging.outDir, key);
     await writeFile(join(staging.outDir, `etcd-appliance-${version}.cdx.json`), await formatSbom(artefacts, commit));
     checkUnchanged();
   });
-  console.log(`release ${version} is in ${target}`);
+  console.log(`release ${version} is in ${target}, ${key === undefined ? "unsigned" : `signed by ${key.fingerprint}`}`);
 }
 
 await main().catch((error: Error) => {

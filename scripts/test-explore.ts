@@ -2,12 +2,15 @@
 //
 // Searches for failures that the fixed seeds of the tiers do not reach. Each round prints the command that repeats it.
 import { randomInt } from "node:crypto";
-import { availableParallelism } from "node:os";
+import { mkdtempDisposableSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { allMutants } from "../test/sim/mutants/all.ts";
+import { CommitRecords, type explorationSteps, removeTestOverrides } from "./test/commit-records.ts";
+import { runRecorded } from "./test/recorded-steps.ts";
 import { runFiles } from "./test/run-files.ts";
-import { checkStepNames, Steps, succeeds } from "./test/steps.ts";
+import { checkStepNames, reportResults, succeeds } from "./test/steps.ts";
 import { findTestFiles } from "./test/tiers.ts";
 import { runWithin, type Search } from "./test/time-budget.ts";
 import { usesSeed } from "./test/weight.ts";
@@ -60,7 +63,7 @@ const simulations = [
 const seededFiles = (): string[] => findTestFiles(root).filter((path) => usesSeed(root, path));
 const mutantNames = allMutants.map(({ name }) => name);
 
-const searches: Readonly<Record<string, Search>> = {
+const searches: Readonly<Record<(typeof explorationSteps)[number], Search>> = {
   mutants: { share: 2, rounds: () => inGroups(mutantNames, (names) => runTask("sim:mutants", names)) },
   seeds: { share: 3, rounds: () => inGroups(seededFiles(), runWithNewSeed) },
   // Twenty runs include every scenario.
@@ -79,9 +82,15 @@ async function main(): Promise<boolean> {
   }
   checkStepNames(positionals, Object.keys(searches));
   const selected = Object.entries(searches).filter(([name]) => positionals.length === 0 || positionals.includes(name));
-  const steps = new Steps();
-  await runWithin(new Map(selected), { minutes, steps, nowMs: () => performance.now() });
-  return steps.report();
+  removeTestOverrides();
+  using scratch = mkdtempDisposableSync(join(tmpdir(), "etcd-exploration-"));
+  const commit = new CommitRecords(root, scratch.path);
+  console.log(`commit ${commit.label}: ${commit.describe()}`);
+  const records = commit.openExploration();
+  const run = (name: string, step: Round) =>
+    runRecorded({ [name]: step }, { records, selected: [name], isUnchanged: commit.isUnchanged });
+  await runWithin(new Map(selected), { minutes, steps: { run }, nowMs: () => performance.now() });
+  return reportResults(selected.map(([name]) => ({ name, ...records.read(name).at(-1)! })));
 }
 
 if (!(await main().catch((error: Error) => console.error(error.message)))) process.exitCode = 1;

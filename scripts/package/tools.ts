@@ -8,7 +8,11 @@ const execute = promisify(execFile);
 const packageOf: Readonly<Record<string, string>> = {
   "dpkg-deb": "dpkg",
   "apt-get": "apt",
+  "apt-ftparchive": "apt-utils",
+  createrepo_c: "createrepo-c",
+  gpg: "gnupg",
   rpmbuild: "rpm",
+  rpmsign: "rpm",
   strip: "binutils",
   npm: "npm",
   tar: "tar",

@@ -1,10 +1,11 @@
 // The directory of a release appears only when it is complete: it is filled inside `<directory>.partial`, then renamed.
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { createReadStream, existsSync, realpathSync } from "node:fs";
+import { createReadStream, existsSync, realpathSync, statSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
+import type { SigningKey } from "./signing-key.ts";
 
 export interface Staging {
   /** Its files become the release. */
@@ -30,13 +31,20 @@ async function lockTree(root: string): Promise<Server> {
   return lock;
 }
 
+interface Destination {
+  readonly root: string;
+  readonly target: string;
+  /** Signs SHA256SUMS. */
+  readonly key?: SigningKey | undefined;
+}
+
 /**
  * Creates `target` with the files that `fill` writes, and SHA256SUMS. One release at a time is built from `root`, as
  * npm builds its package inside that tree.
  * @throws {Error} if `target` has files; it is never replaced
  */
 export async function writeRelease(
-  { root, target }: { readonly root: string; readonly target: string },
+  { root, target, key }: Destination,
   fill: (staging: Staging) => Promise<void>,
 ): Promise<void> {
   if (existsSync(target) && (await readdir(target)).length > 0) {
@@ -52,9 +60,11 @@ export async function writeRelease(
     const outDir = join(work, "release");
     await mkdir(outDir);
     await fill({ outDir, work });
-    const names = (await readdir(outDir)).sort();
+    const entries = await readdir(outDir, { recursive: true });
+    const names = entries.filter((name) => statSync(join(outDir, name)).isFile()).sort();
     const sums = await Promise.all(names.map(async (name) => `${await hashFile(join(outDir, name))}  ${name}\n`));
     await writeFile(join(outDir, "SHA256SUMS"), sums.join(""));
+    await key?.signDetached(join(outDir, "SHA256SUMS"));
     await rename(outDir, target);
   } finally {
     lock.close();

@@ -44,6 +44,7 @@ export function listFullSteps(cache: string): NamedSteps {
     packages: packageStep("all"),
     layouts: packageStep("extended"),
     ansible: packageStep("ansible"),
+    upgrade: packageStep("release"),
     "new-machine": () => succeeds(join(root, "scripts/test-new-machine"), []),
   };
 }

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { startInBackground, succeeds } from "./steps.ts";
 
-export type PackageScope = "smoke" | "all" | "ansible" | "extended";
+export type PackageScope = "smoke" | "all" | "ansible" | "extended" | "release";
 
 const script = join(import.meta.dirname, "../test-appliance");
 

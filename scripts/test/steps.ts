@@ -63,19 +63,25 @@ export function formatResult({ name, verdict, seconds }: { name: string; verdict
   return `${verdict.padEnd(7)} ${seconds.toFixed(0).padStart(5)} s  ${name}`;
 }
 
+type NamedResult = StepResult & { readonly name: string };
+
+/** Prints one line per step. @returns whether all passed */
+export function reportResults(results: readonly NamedResult[]): boolean {
+  console.log();
+  for (const { name, isPassed, seconds } of results) {
+    console.log(formatResult({ name, verdict: isPassed ? "passed" : "FAILED", seconds }));
+  }
+  return results.every(({ isPassed }) => isPassed);
+}
+
 export class Steps {
-  readonly #results: (StepResult & { name: string })[] = [];
+  readonly #results: NamedResult[] = [];
 
   async run(name: string, step: () => Promise<boolean>): Promise<void> {
     this.#results.push({ name, ...(await timeStep(name, step)) });
   }
 
-  /** Prints one line per step. @returns whether all passed */
   report(): boolean {
-    console.log();
-    for (const { name, isPassed, seconds } of this.#results) {
-      console.log(formatResult({ name, verdict: isPassed ? "passed" : "FAILED", seconds }));
-    }
-    return this.#results.every(({ isPassed }) => isPassed);
+    return reportResults(this.#results);
   }
 }

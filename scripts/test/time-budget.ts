@@ -12,7 +12,7 @@ export interface Search {
 
 interface Budget {
   readonly minutes: number;
-  readonly steps: Steps;
+  readonly steps: Pick<Steps, "run">;
   readonly nowMs: () => number;
 }
 
