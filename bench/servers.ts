@@ -15,7 +15,7 @@ export type ServerKind = "upstream" | "appliance";
 /** ETCD_APPLIANCE selects another build to compare with. */
 const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
 /** The program built by `npm run upstream`. */
-const builtVersion = "3.7.4";
+const builtVersion = "3.7.5";
 const upstreamProgram =
   process.env.ETCD_UPSTREAM ??
   process.env.ETCD_OFFICIAL ??

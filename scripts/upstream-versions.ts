@@ -1,4 +1,4 @@
-// npm run upstream -- 3.5.35 3.6.16
+// npm run upstream -- 3.5.37 3.6.18
 //
 // Builds upstream etcd, etcdctl and etcdutl of these versions with Go, once, and prints the path of each etcd, for
 // ETCD_UPSTREAM of tests and benchmarks. ETCD_UPSTREAM_CACHE replaces the cache ~/.cache/etcd-appliance/upstream.
@@ -7,7 +7,7 @@ import { buildUpstream } from "./upstream/build-upstream.ts";
 
 const versions = process.argv.slice(2);
 if (versions.length === 0) {
-  console.error("No version given: expected versions, as in npm run upstream -- 3.5.35 3.6.16");
+  console.error("No version given: expected versions, as in npm run upstream -- 3.5.37 3.6.18");
   process.exitCode = 2;
 }
 for (const version of versions) {

@@ -99,7 +99,7 @@ test("new seeds go to the files that draw from the seed, also through a helper",
 });
 
 test("a tagged file runs with every upstream, and one that depends on the version with the newest", () => {
-  const [older, newest] = ["3.5.35", "3.7.4"].map((version) => findUpstreamFiles(repository, version));
+  const [older, newest] = ["3.5.37", "3.7.5"].map((version) => findUpstreamFiles(repository, version));
   const runsWith = (path: string) => [older!.includes(path), newest!.includes(path)];
   assert.deepEqual(runsWith("test/server/cluster/mixed.full.test.ts"), [true, true]);
   assert.deepEqual(runsWith("test/server/auth/callers.test.ts"), [false, true]);

@@ -5,7 +5,7 @@ import { buildUpstream } from "../upstream/build-upstream.ts";
 import { findTestFiles } from "./tiers.ts";
 
 /** Oldest first. */
-export const newerVersions: readonly string[] = ["3.5.35", "3.6.16", "3.7.4"];
+export const newerVersions: readonly string[] = ["3.5.37", "3.6.18", "3.7.5"];
 
 const everyVersionTag = /^\/\/ @mixed-versions$/m;
 /** A test that only has a highest version gains nothing from the newest one. */

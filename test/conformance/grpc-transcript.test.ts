@@ -12,7 +12,7 @@ function withoutErrorOrder(transcript: string): string {
   return transcript.replace(failedCheck, "$1 <failed check>");
 }
 
-test("fixed sequences of requests get the responses and watch events of upstream etcd 3.7.4", async () => {
+test("fixed sequences of requests get the responses and watch events of upstream etcd 3.7.5", async () => {
   const recorded = readFileSync(grpcRecordingFile, "utf8");
   assertSameTranscript(withoutErrorOrder(await grpcTranscript("appliance")), withoutErrorOrder(recorded));
 });

@@ -7,7 +7,7 @@ import { type ServerKind, TestServer } from "../support/server.ts";
 import { Lockstep } from "./lockstep.ts";
 import { runSequence, sequences } from "./random-sequences.ts";
 
-export const grpcRecordingFile = join(import.meta.dirname, "testdata/grpc-3.7.4.txt");
+export const grpcRecordingFile = join(import.meta.dirname, "testdata/grpc-3.7.5.txt");
 
 /**
  * Independent of TEST_SEED. A change of the generators, or of fast-check, changes the requests and needs a new

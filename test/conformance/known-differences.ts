@@ -1,4 +1,4 @@
-// Where the appliance is known to differ from upstream etcd 3.4.23 or 3.7.4, which the tests compare with.
+// Where the appliance is known to differ from upstream etcd 3.4.23 or 3.7.5, which the tests compare with.
 // Any other difference is a bug.
 import type { Plain, PlainMessage } from "../support/plain-message.ts";
 
@@ -68,12 +68,12 @@ const knownDifferences: readonly KnownDifference[] = [
   },
   {
     rpc: "/etcdserverpb.KV/Range",
-    what: "3.7.4 omits leases from the response to a keys-only range",
+    what: "3.7.5 omits leases from the response to a keys-only range",
     reason: "It reads only its index then. The appliance returns them, as releases up to 3.6 do.",
   },
   {
     rpc: "/etcdserverpb.KV/Txn",
-    what: "which of several errors 3.7.4 returns",
+    what: "which of several errors 3.7.5 returns",
     reason:
       "It checks operations in their order, and the lease of a put before its key. The appliance checks all puts first, and the key before the lease, as 3.4.23 does.",
   },
@@ -100,7 +100,7 @@ const knownDifferences: readonly KnownDifference[] = [
   },
   {
     rpc: "/etcdserverpb.Watch/Watch",
-    what: "3.7.4 ignores progress requests on a stream with a watcher that it has cancelled because of a compaction",
+    what: "3.7.5 ignores progress requests on a stream with a watcher that it has cancelled because of a compaction",
     reason:
       "It counts that watcher as unsynced until the client cancels it too. The appliance responds, as 3.4.23 does.",
   },

@@ -20,17 +20,17 @@ interface Recording {
 const inRepository = (file: string) => relative(join(import.meta.dirname, "../.."), file);
 
 export const recordings: readonly Recording[] = [
-  ...["3.4.23", "3.7.4"].map((version) => ({
+  ...["3.4.23", "3.7.5"].map((version) => ({
     version,
     path: inRepository(etcdctlRecordingFile(version)),
     record: recordEtcdctl,
   })),
-  { version: "3.7.4", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("upstream") },
-  { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
+  { version: "3.7.5", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("upstream") },
+  { version: "3.7.5", path: inRepository(gatewayRecordingFile), record: recordGateway },
   // These three do not run etcd, but the Go that builds this version.
-  { version: "3.7.4", path: inRepository(x509RecordingFile), record: recordGoVerdicts },
-  { version: "3.7.4", path: inRepository(pemRecordingFile), record: recordGoLoaders },
-  { version: "3.7.4", path: inRepository(addressRecordingFile), record: recordAddressVerdicts },
+  { version: "3.7.5", path: inRepository(x509RecordingFile), record: recordGoVerdicts },
+  { version: "3.7.5", path: inRepository(pemRecordingFile), record: recordGoLoaders },
+  { version: "3.7.5", path: inRepository(addressRecordingFile), record: recordAddressVerdicts },
   ...inventoryVersions.map((version) => ({
     version,
     path: inRepository(inventoryFile(version)),

@@ -9,7 +9,7 @@ import type { Etcdctl } from "./session.ts";
 import { recordedScenarios, recordedTranscript, runScenario, upstreamTranscript } from "./transcripts.ts";
 import { asNewer } from "./versions.ts";
 
-const etcdctl37: Etcdctl = (words, options) => runCommand(join(buildUpstream("3.7.4"), "etcdctl"), words, options);
+const etcdctl37: Etcdctl = (words, options) => runCommand(join(buildUpstream("3.7.5"), "etcdctl"), words, options);
 
 for (const scenario of recordedScenarios) {
   test(`the appliance's etcdctl on upstream etcd: ${scenario.name}`, async (t) => {
@@ -19,9 +19,9 @@ for (const scenario of recordedScenarios) {
     assert.equal(asNewer(actual), asNewer(await upstreamTranscript(scenario)));
   });
 
-  test(`upstream etcdctl 3.7.4 on the appliance: ${scenario.name}`, async () => {
+  test(`upstream etcdctl 3.7.5 on the appliance: ${scenario.name}`, async () => {
     const actual = await runScenario(scenario, { tool: etcdctl37, server: "appliance" });
-    const expected = recordedTranscript("3.7.4", scenario);
+    const expected = recordedTranscript("3.7.5", scenario);
     assert.equal(actual, expected);
   });
 }

@@ -10,8 +10,8 @@ import { asNewer } from "./versions.ts";
 for (const scenario of recordedScenarios) {
   test(`the appliance's etcdctl: ${scenario.name}`, async (t) => {
     const actual = await runScenario(scenario, { tool: "appliance", server: "appliance" });
-    await t.test("as 3.7.4", () => {
-      const expected = recordedTranscript("3.7.4", scenario);
+    await t.test("as 3.7.5", () => {
+      const expected = recordedTranscript("3.7.5", scenario);
       assert.equal(withoutChangesOf37(actual), withoutChangesOf37(expected));
     });
     // A server of 3.4 checks no permissions for move-leader, compaction and member list.

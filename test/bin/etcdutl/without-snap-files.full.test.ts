@@ -53,7 +53,7 @@ async function startWithoutFiles(member: ClusterMember, args = ["--import-upstre
   await member.ready();
 }
 
-for (const version of ["3.6.16", "3.7.4"]) {
+for (const version of ["3.6.18", "3.7.5"]) {
   test(`${version} is imported with a purged WAL, and with changes of members before and after its snapshot`, () =>
     withUpstream(version, async (cluster, member) => {
       const removed = await cluster.announce({ kind: "appliance" }, { learner: true });
@@ -76,10 +76,10 @@ for (const version of ["3.6.16", "3.7.4"]) {
 }
 
 test("a restore of 3.7 is imported without a flag, and a new member gets its keys", () =>
-  withUpstream("3.7.4", async (cluster, member) => {
+  withUpstream("3.7.5", async (cluster, member) => {
     await put(member, ["restored", "1"]);
     await member.logShows(/updated storage version/, 0);
-    await restoreWithUpstream(member, "3.7.4");
+    await restoreWithUpstream(member, "3.7.5");
     await startWithoutFiles(member, []);
     await cluster.ready();
     const added = await cluster.add({ kind: "appliance" }, { learner: true });
@@ -88,7 +88,7 @@ test("a restore of 3.7 is imported without a flag, and a new member gets its key
   }));
 
 test("the v2 keys of 3.5 are rebuilt from a complete WAL", () =>
-  withUpstream("3.5.35", async (_, member) => {
+  withUpstream("3.5.37", async (_, member) => {
     assert.equal((await fetch(`${member.clientUrl}/v2/keys/old?value=kept`, { method: "PUT" })).status, 201);
     await fill(member, { puts: 50, prefix: "key " });
     await startWithoutFiles(member);
@@ -100,8 +100,8 @@ for (const [what, prepare] of [
   ["a restore", restoreWithUpstream],
 ] as const) {
   test(`3.5 is refused after ${what}, because its WAL cannot replace the file`, () =>
-    withUpstream("3.5.35", async (_, member) => {
-      await prepare(member, "3.5.35");
+    withUpstream("3.5.37", async (_, member) => {
+      await prepare(member, "3.5.37");
       await assert.rejects(startWithoutFiles(member), /exited before it was healthy/);
       assert.match(member.log, /no intact \.snap file of index \d+, where etcd before 3\.6 keeps its members and v2/);
     }));

@@ -27,7 +27,7 @@ test("etcdctl reaches a member by the same endpoints as upstream's", async (t) =
   // Unlike other test servers, this one listens on 127.0.0.1.
   const server = await startEtcd();
   t.after(() => server.stop());
-  const programs = [ownCommand("etcdctl"), [join(buildUpstream("3.7.4"), "etcdctl")]];
+  const programs = [ownCommand("etcdctl"), [join(buildUpstream("3.7.5"), "etcdctl")]];
   const forms = [
     ":#",
     "http://:#",

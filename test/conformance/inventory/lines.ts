@@ -7,7 +7,7 @@
 //   error FailedPrecondition etcdserver: not capable
 import { join } from "node:path";
 
-export const inventoryVersions = ["3.4.23", "3.5.35", "3.6.16", "3.7.4"] as const;
+export const inventoryVersions = ["3.4.23", "3.5.37", "3.6.18", "3.7.5"] as const;
 
 export function inventoryFile(version: string): string {
   return join(import.meta.dirname, `../testdata/inventory-${version}.txt`);

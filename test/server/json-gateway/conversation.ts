@@ -1,5 +1,5 @@
 // Requests to a fresh member one after the other: every route, and invalid requests. `TOKEN` stands for the token from
-// the last authentication. The responses of upstream etcd 3.7.4 are in testdata/; `npm run record` records them again.
+// the last authentication. The responses of upstream etcd 3.7.5 are in testdata/; `npm run record` records them again.
 import type { JsonRequest } from "./json-client.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");

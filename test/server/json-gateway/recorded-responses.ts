@@ -3,8 +3,8 @@ import { join } from "node:path";
 import type { JsonResponse } from "./json-client.ts";
 import { runConversation } from "./run-conversation.ts";
 
-/** The responses of upstream etcd 3.7.4 to the conversation, one per line. */
-export const gatewayRecordingFile = join(import.meta.dirname, "testdata/official-3.7.4.jsonl");
+/** The responses of upstream etcd 3.7.5 to the conversation, one per line. */
+export const gatewayRecordingFile = join(import.meta.dirname, "testdata/official-3.7.5.jsonl");
 
 export async function recordGateway(): Promise<string> {
   const responses = await runConversation("upstream");

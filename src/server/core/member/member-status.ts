@@ -25,7 +25,7 @@ interface KnownPeer extends ClusterMember {
 
 interface MemberStatusDeps {
   readonly ownId: bigint;
-  /** The version of etcd that the appliance implements, such as `3.7.4`. */
+  /** The version of etcd that the appliance implements, such as `3.7.5`. */
   readonly ownVersion: string;
   readonly cluster: Cluster;
   readonly state: Pick<LiveState, "auth" | "backend" | "store">;
@@ -87,7 +87,7 @@ export class MemberStatus {
   }
 
   /**
-   * The version reported to other members: 3.7.4, but the cluster's own version after a downgrade. Upstream leaders
+   * The version reported to other members: 3.7.5, but the cluster's own version after a downgrade. Upstream leaders
    * consider a downgrade complete when all members report the target.
    */
   get apparentVersion(): string {
