@@ -1,6 +1,6 @@
 // `npm run release [-- --out <dir>] [--signing-key <key>]`: creates dist/release/<version> with the deb, rpm, tarball
 // and image of each architecture, the npm package, source maps, an SBOM, a report of the checks and SHA256SUMS. With a
-// key, the directory is also a repository for apt and dnf. See "Releases" in CONTRIBUTING.md.
+// key, the directory is also a repository for apt and dnf. See docs/how-to/release.md.
 import { readFile, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,4 +1,4 @@
-// Signs files with a key of the user's GnuPG keyring. The secret key stays with gpg-agent, which asks for its passphrase.
+// Signs files with a key of the user's GnuPG keyring. Only gpg-agent sees the secret key and its passphrase.
 import { writeFile } from "node:fs/promises";
 import { requireTools, run } from "../package/tools.ts";
 
