@@ -171,6 +171,23 @@ test("a leader whose disk stalls transfers leadership before an election timeout
   assert.equal(await cluster.get(slow, "meanwhile"), "1");
 });
 
+test("every member holds calls that require a leader during a transfer, but not while it is cut off", async (t) => {
+  const cluster = await Cluster.start(t);
+  const held = new Map<Member, Promise<boolean>>();
+  cluster.network.onDelivered = () => {
+    for (const member of cluster.members) {
+      if (member.raft.leader === 0n && !held.has(member)) held.set(member, member.leadership.earlyElection.hold());
+    }
+  };
+  await cluster.passTimeUntil(cluster.leader.moveLeader(cluster.followers[0]!.id));
+  assert.deepEqual(await cluster.passTimeUntil(Promise.all(held.values())), [true, true, true]);
+
+  const follower = cluster.followers[0]!;
+  cluster.network.isolated.add(follower.id);
+  while (follower.raft.leader !== 0n) await cluster.clock.advance(5);
+  assert.equal(follower.leadership.earlyElection.isRunning, false);
+});
+
 test("a leader whose process exited is replaced before an election timeout, and requests sent to it fail then", async (t) => {
   const cluster = await Cluster.start(t);
   const { leader: old, followers, clock } = cluster;

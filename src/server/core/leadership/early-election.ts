@@ -8,9 +8,9 @@ interface Election {
 }
 
 /**
- * Holds calls that require a leader during an election that `LeaderGone` has started. An upstream member still believes
- * in its dead leader at this time and accepts them. Rejecting them would end every watch that moves here from the
- * leader, and Kubernetes would read all its objects again.
+ * Holds calls that require a leader during an election that no timeout of this member has started: the leader's process
+ * has exited, or a message has ended its term, as in a leadership transfer. Watches move here from the old leader at
+ * just this time. Rejecting them would end them, and Kubernetes would read all its objects again.
  */
 export class EarlyElection {
   readonly #clock: Clock;

@@ -48,8 +48,8 @@ export const heldProposalBytesMax = 32 * 1024 * 1024;
 export const heldProposalMaxMs = 5_000;
 
 /**
- * Election timeouts for which calls that require a leader are held after its process has exited. Upstream members take
- * up to that long to notice the loss.
+ * Election timeouts for which calls that require a leader are held by `EarlyElection`. Upstream members take up to
+ * that long to notice that their leader has exited.
  */
 export const electionHoldTimeouts = 2;
 /** The maximum number of held calls, which all resume in one event loop iteration. Further calls get "no leader". */

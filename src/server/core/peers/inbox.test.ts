@@ -39,6 +39,7 @@ function startInbox() {
     clock,
     electionTimeoutMs: 1_000,
     leaderVanished: (term) => vanished.push(term),
+    leaderDeposed() {},
     failed: (error) => failures.push(error),
   });
   return { inbox, raft, loop, stepped, failures, clock, vanished };

@@ -9,6 +9,8 @@ interface InboxDeps {
   readonly electionTimeoutMs: number;
   /** The leader of `term` had fallen silent before it was replaced, so it did not pass on what it was sent. */
   leaderVanished(term: number): void;
+  /** A message has ended the leader's term, as in a leadership transfer, and its successor is not known yet. */
+  leaderDeposed(): void;
   readonly clock: Clock;
   readonly loop: Pick<RaftLoop, "poke" | "run" | "writeUnderWay">;
   /** A message proves that committed entries were lost: the member must stop. */
@@ -38,6 +40,7 @@ export class Inbox {
       this.#held.hold(message);
       return;
     }
+    const hadLeader = raft.leader !== 0n;
     try {
       raft.step(message);
     } catch (error) {
@@ -46,6 +49,7 @@ export class Inbox {
       this.#deps.failed(error);
       return;
     }
+    if (hadLeader && raft.leader === 0n) this.#deps.leaderDeposed();
     this.#followLeader(message.from);
     // Process a bare commit index at once: a read that arrives after it must see the entries it commits.
     if (message.type === MessageType.app && message.entries.length === 0) loop.run();

@@ -49,6 +49,7 @@ function startPeers() {
     clock: new ManualClock(),
     electionTimeoutMs: 1_000,
     leaderVanished() {},
+    leaderDeposed() {},
     random: new SeededRandom(1),
     ownDelayMs: () => 0,
     onReport() {},

@@ -47,6 +47,7 @@ interface PeersDeps {
   readonly electionTimeoutMs: number;
   /** See `Inbox`. */
   leaderVanished(term: number): void;
+  leaderDeposed(): void;
   /** The cluster has removed this member. */
   removed(): void;
   failed(error: RaftError): void;

@@ -252,6 +252,9 @@ export class MemberRuntime {
       gone: (id) => this.#dispatcher.memberGone(id),
       electionTimeoutMs: this.#options.electionTimeoutMs,
       leaderVanished: (term) => this.#proposals.leaderGone(term),
+      leaderDeposed: () => {
+        if (!this.#stopped) this.#leadership.earlyElection.begin();
+      },
       removed: () => this.#removal.begin(),
       failed: this.#fail,
     });

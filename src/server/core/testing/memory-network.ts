@@ -10,6 +10,8 @@ export class MemoryNetwork {
   readonly #handlers = new Map<bigint, PeerHandler>();
   /** Isolated members. */
   readonly isolated = new Set<bigint>();
+  /** Lets a test see states that last only until the next message. */
+  onDelivered: (() => void) | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -46,6 +48,7 @@ export class MemoryNetwork {
     this.#clock.soon(() => {
       if (!this.#isCut(from, message.to)) this.#handlers.get(message.to)?.receive(message);
       else this.#handlers.get(from)?.unreachable(message.to);
+      this.onDelivered?.();
     });
   }
 }
