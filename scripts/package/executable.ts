@@ -5,7 +5,7 @@ import { nodeFlags } from "../../src/platform/base/index.ts";
 import { bundleFiles } from "../build/bundle-programs.ts";
 import { bytecodeSaver, warmUp, warmUpMember } from "../build/warm-up.ts";
 import { type Architecture, root } from "./identity.ts";
-import { checkPageAlignment, extendLastSegment } from "./page-alignment.ts";
+import { checkPageAlignment } from "./page-alignment.ts";
 import type { PlatformParts } from "./platform-parts.ts";
 import { requireTools, run } from "./tools.ts";
 
@@ -32,11 +32,10 @@ export async function buildExecutable(options: ExecutableOptions): Promise<strin
   await saveBytecode(options, files);
   const found = await readdir(files, { recursive: true, withFileTypes: true });
   const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
-  const hasLargePages = options.machine.node === "arm64";
   const configuration = {
     // Relative, as the path is stored.
     main: "main.cjs",
-    executable: hasLargePages ? await padRuntime(options) : parts.node,
+    executable: parts.node,
     output: "etcd",
     disableExperimentalSEAWarning: true,
     // Without "--", Node would read --env-file from the program's arguments.
@@ -46,16 +45,8 @@ export async function buildExecutable(options: ExecutableOptions): Promise<strin
   };
   await writeFile(join(work, "sea.json"), JSON.stringify(configuration));
   await run(process.execPath, ["--build-sea", "sea.json"], { cwd: work });
-  if (hasLargePages) checkPageAlignment(await readFile(join(work, "etcd")));
+  if (options.machine.node === "arm64") checkPageAlignment(await readFile(join(work, "etcd")));
   return join(work, "etcd");
-}
-
-/** @returns the path of a copy of Node that ends at a page boundary */
-async function padRuntime({ parts, work }: ExecutableOptions): Promise<string> {
-  const [elf, path] = [await readFile(parts.node), join(work, "node")];
-  extendLastSegment(elf);
-  await writeFile(path, elf, { mode: 0o755 });
-  return path;
 }
 
 async function collectFiles({ dist, parts }: ExecutableOptions, files: string): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkPageAlignment, extendLastSegment } from "./page-alignment.ts";
+import { checkPageAlignment } from "./page-alignment.ts";
 
 function createElf(...segments: readonly (readonly [offset: number, address: number, size: number])[]): Buffer {
   const elf = Buffer.alloc(64 + 56 * segments.length);
@@ -20,10 +20,4 @@ test("a segment that shares a page, or has another offset in its page than in th
   checkPageAlignment(createElf(data, [0x6d40000, 0x7140000, 0x508]));
   assert.throws(() => checkPageAlignment(createElf(data, [0x6d3d000, 0x713d000, 0x508])), /0x713d000/);
   assert.throws(() => checkPageAlignment(createElf(data, [0x6d3d000, 0x7140000, 0x508])), /0x7140000/);
-});
-
-test("the last segment is extended to the end of its page", () => {
-  const elf = createElf([0, 0x400000, 1], data);
-  extendLastSegment(elf);
-  assert.deepEqual(elf, createElf([0, 0x400000, 1], [data[0], data[1], 0x7140000 - data[1]]));
 });

@@ -1,5 +1,5 @@
-// Kernels for arm64 may have pages of 64 KiB, and a page cannot belong to two segments. `node --build-sea` adds a
-// segment at the next multiple of 4 KiB after the last one, so that one is extended to a whole page beforehand.
+// Kernels for arm64 may have pages of 64 KiB, and a page cannot belong to two segments. `node --build-sea` moves
+// the segments and adds one, in a way that depends on how Node was linked, so each executable is checked.
 //
 //   ELF64 header     u64 offset of the program headers at 32 | u16 size of one at 54 | u16 their number at 56
 //   program header   u32 type | u32 flags | u64 offset | u64 address | u64 | u64 size in file | u64 size in memory
@@ -9,7 +9,6 @@ const loadType = 1;
 const memorySizeAt = 40;
 
 interface Segment {
-  readonly headerAt: number;
   readonly offset: bigint;
   readonly address: bigint;
   /** The address after its last page. */
@@ -24,14 +23,8 @@ function listSegments(elf: Buffer): Segment[] {
     .map((headerAt) => {
       const address = elf.readBigUInt64LE(headerAt + 16);
       const pagesEnd = (address + elf.readBigUInt64LE(headerAt + memorySizeAt) + pageBytes - 1n) & -pageBytes;
-      return { headerAt, offset: elf.readBigUInt64LE(headerAt + 8), address, pagesEnd };
+      return { offset: elf.readBigUInt64LE(headerAt + 8), address, pagesEnd };
     });
-}
-
-/** Changes the buffer. The added memory is zero, like the `.bss` before it. */
-export function extendLastSegment(elf: Buffer): void {
-  const { headerAt, address, pagesEnd } = listSegments(elf).at(-1)!;
-  elf.writeBigUInt64LE(pagesEnd - address, headerAt + memorySizeAt);
 }
 
 /** @throws {Error} if a kernel with pages of 64 KiB could not map the executable */

@@ -1,4 +1,5 @@
 // The steps of the full tier. Each can run alone, and together they run every test file.
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { type PackageScope, preparePackages } from "./packages.ts";
 import type { NamedSteps } from "./recorded-steps.ts";
@@ -25,6 +26,14 @@ function fileStep(step: FileStep): NamedSteps[string] {
   return (tests) => runFiles(files, { tests });
 }
 
+/** No other step builds the real packages for arm64, so a fault in them would show only in `npm run release`. */
+async function testArm64(outDir: string): Promise<boolean> {
+  const flags = ["--arch", "arm64", "--compression", "none", "--out", outDir];
+  if (!(await succeeds(process.execPath, ["scripts/run.mjs", "package", ...flags]))) return false;
+  const [deb] = globSync("*.deb", { cwd: outDir });
+  return succeeds(join(root, "scripts/test-arm64"), [join(outDir, deb!)]);
+}
+
 /** @param cache a directory for the packages, which several steps share */
 export function listFullSteps(cache: string): NamedSteps {
   const packageStep = (scope: PackageScope) => () => preparePackages(cache, scope)();
@@ -45,6 +54,7 @@ export function listFullSteps(cache: string): NamedSteps {
     layouts: packageStep("extended"),
     ansible: packageStep("ansible"),
     upgrade: packageStep("release"),
+    arm64: () => testArm64(join(cache, "arm64")),
     "new-machine": () => succeeds(join(root, "scripts/test-new-machine"), []),
   };
 }
