@@ -109,7 +109,7 @@ test("an upstream survivor with an unknown log position is removed only with --w
   const before = { lastTerm: 3, lastIndex: 19, agoMs: 60_000 };
   const refused = await recover(t, { asked: before }, "--wait", "1s");
   assert.equal(refused.exit, 1);
-  assert.match(refused.text, /m2 .* runs upstream etcd, .* exclude it with --without m2/);
+  assert.match(refused.text, /m2 .* runs upstream etcd, .* import its data .* --without m2 loses any writes/);
   const { exit, text } = await recover(t, {}, "--without", "m2");
   assert.equal(exit, 0, text);
   assert.match(text, /never restart them with their old data: m2 \(127.0.0.1\), m3/);
