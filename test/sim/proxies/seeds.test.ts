@@ -24,7 +24,7 @@ const rareStates = [
 
 test("known seeds pass all checks, reach every rare state, and repeat exactly", async (t) => {
   const reports = await passingRuns(
-    [3, 9, 10, 12, 16, 182, 483, 495, 50_031, 50_042, 50_060, 50_093, 50_119, 132],
+    [3, 9, 10, 12, 16, 182, 483, 495, 1_344, 50_031, 50_042, 50_060, 50_093, 50_119, 101_391, 117_557, 132],
     options,
   );
   t.diagnostic(summary(reports));
