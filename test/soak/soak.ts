@@ -29,7 +29,8 @@ const visitsPerSecond = 8;
 const cycles = 8;
 const renewalDays = 250;
 /** At the full rate, the leader drops entries that the killed member lacks in this time, and has to send a snapshot. */
-const downMs = 200_000;
+const longOutageMs = 200_000;
+const shortOutageMs = 20_000;
 
 const tolerances = {
   "memory, MiB": { share: 0.1, amount: 16 },
@@ -127,7 +128,7 @@ function measureDisk(path: string): number {
   }
 }
 
-async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
+async function disturb(site: Site, { minutes, rate }: SoakOptions): Promise<void> {
   const [startMs, cycleMs] = [performance.now(), (minutes * 60_000) / cycles];
   const m1 = site.members[0]!;
   for (let cycle = 0; cycle < cycles; cycle++) {
@@ -136,16 +137,20 @@ async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
     await site.waitUntilHealthy();
     const victim = site.members[1 + (cycle % 2)]!;
     // m2 is killed as the leader, and m3 as a follower. Otherwise m1 leads, so its load is always the same.
-    await moveLeader(site, cycle % 2 === 0 ? victim : m1);
+    const killsLeader = cycle % 2 === 0;
+    await moveLeader(site, killsLeader ? victim : m1);
     console.log(`killing ${victim.name}`);
     await victim.kill();
     await moveLeader(site, m1);
-    await pause(Math.min(downMs, cycleMs / 4));
+    const snapshotAfterMs = longOutageMs / rate;
+    const outageMs = Math.min(killsLeader ? snapshotAfterMs : shortOutageMs, cycleMs / 2);
+    await pause(outageMs);
     const from = victim.log.end;
     victim.start();
     await site.waitUntilHealthy();
     const hasSnapshot = await victim.log.shows(/applied snapshot/, { from, isOver: () => true });
     console.log(`${victim.name} has caught up from ${hasSnapshot ? "a snapshot" : "the log"}`);
+    assert.ok(hasSnapshot || outageMs < snapshotAfterMs, "the outage no longer makes the member need a snapshot");
     await waitFor(0.5);
     await backUp(m1);
     await waitFor(0.8);
