@@ -69,10 +69,12 @@ test("a file that reaches a launcher of clusters gets a core, and a timing test 
     "test/c.full.test.ts": 'import {\n  start,\n} from "./support/cluster.ts";',
     "test/d.timing.test.ts": 'import "./support/cluster.ts";',
     "test/e.test.ts": '// @weight machine\nimport "./support/cluster.ts";',
+    "test/f.test.ts": 'import "./support/site.ts";',
   };
   writeFiles(root, {
     ...tests,
     "test/support/scenario.ts": 'import "./cluster.ts";',
+    "test/support/site.ts": '// @weight machine\nimport "./cluster.ts";',
     "test/support/cluster.ts": '// @weight core\nimport "./scenario.ts";',
   });
   assert.deepEqual(
@@ -80,7 +82,7 @@ test("a file that reaches a launcher of clusters gets a core, and a timing test 
     [
       [4, ["test/b.test.ts", "src/unit.test.ts"]],
       [2, ["test/c.full.test.ts", "test/a.test.ts"]],
-      [1, ["test/e.test.ts", "test/d.timing.test.ts"]],
+      [1, ["test/e.test.ts", "test/f.test.ts", "test/d.timing.test.ts"]],
     ],
   );
 });

@@ -1,6 +1,6 @@
 // Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a
-// cluster gets a core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every
-// test that imports it, directly or not. A test with several clusters at once has `// @weight machine`, and runs alone.
+// cluster gets a core, as does one with a browser. A test with several of these at once runs alone. The launcher has
+// the line `// @weight core` or `// @weight machine`, which holds for every test that imports it, directly or not.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findRelativeImports } from "../lint/imports.ts";
@@ -39,7 +39,7 @@ function reaches(root: string, { testFile, pattern, except }: ImportSearch): boo
 }
 
 function findWeight(root: string, testFile: string): "machine" | "core" | "light" {
-  if (/^\/\/ @weight machine$/m.test(readFileSync(join(root, testFile), "utf8"))) return "machine";
+  if (reaches(root, { testFile, pattern: /^\/\/ @weight machine$/m })) return "machine";
   return reaches(root, { testFile, pattern: /^\/\/ @weight core$/m }) ? "core" : "light";
 }
 

@@ -1,5 +1,6 @@
 // The installation that all rows share: three members with TLS and users, both proxies, backups, Prometheus, and the
-// console in a browser.
+// console in a browser. Beside another cluster, members wait so long for a CPU that doctor reports them as unreachable.
+// @weight machine
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { chmodSync, cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
