@@ -13,7 +13,8 @@
     etcd_faults: "{{ etcd_doctor.findings | selectattr('code', 'in', etcd_fatal_findings) }}"
   when: etcd_faults | length > 0
 
-- name: Make a backup, as there is no recent one
+# The systemd module would not show why the backup has failed.
+- name: Make a backup, as there is no recent one # noqa: command-instead-of-module
   ansible.builtin.shell: systemctl start etcd-backup || { journalctl --unit etcd-backup --lines 8 --output cat; exit 1; }
   throttle: 1
   changed_when: true
