@@ -50,8 +50,9 @@ interface SentRequest {
 
 function comparable(response: JsonResponse, { rpc, body }: SentRequest): JsonResponse {
   const isOld = upstreamMinor() < 6;
-  const current = isOld ? toCurrentErrorFormat(response) : withErrorField(response);
-  const whole = normalizeSpaces(isOld ? current : withoutLaterChanges(current, rpc, body));
+  // The other steps match text, so the spaces that vary between builds of upstream go first.
+  const compact = normalizeSpaces(response);
+  const whole = isOld ? toCurrentErrorFormat(compact) : withoutLaterChanges(withErrorField(compact), rpc, body);
   const same = { ...whole, body: whole.body.replace(chosenId, '"ID":"<random>"') };
   if (!isOld && !rpc.endsWith("LeaseTimeToLive")) return same;
   const lines = same.body.trimEnd().split("\n");
