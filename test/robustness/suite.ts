@@ -8,7 +8,7 @@ import { shellQuote } from "../../src/platform/base/index.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { parseResult, type RunResult } from "./parse-result.ts";
 
-const suiteVersion = "3.7.5";
+const suiteVersion = "3.7.4";
 /** The suite puts one or two members of this release into 40 % of its exploratory clusters of three. */
 const mixedVersion = "3.6.18";
 
