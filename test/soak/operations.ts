@@ -1,6 +1,7 @@
 // What an operator does to a site, for the soak test and the ageing test.
 import assert from "node:assert/strict";
 import type { X509Certificate } from "node:crypto";
+import { snapshotAttemptsMax } from "../../src/admin/backup/limits.ts";
 import type { Site } from "../lifecycle/site.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { EtcdProcess } from "../support/etcd-process.ts";
@@ -25,9 +26,15 @@ function listBackupSettings(host: Host): Record<string, string> {
   };
 }
 
-export async function backUp(host: Host): Promise<void> {
-  const { exit, stderr } = await host.tryCtl(["backup"], listBackupSettings(host));
+/**
+ * A compaction during the download makes the command take another snapshot, so the timeout covers every attempt.
+ * @returns the command's warnings
+ */
+export async function backUp(host: Host): Promise<string> {
+  const timeoutMs = snapshotAttemptsMax * hangTimeout.withinMs;
+  const { exit, stderr } = await host.tryCtl(["backup"], listBackupSettings(host), timeoutMs);
   assert.equal(exit, 0, stderr);
+  return stderr;
 }
 
 /** Records on the first member's machine. */

@@ -152,7 +152,9 @@ async function disturb(site: Site, { minutes, rate }: SoakOptions): Promise<void
     console.log(`${victim.name} has caught up from ${hasSnapshot ? "a snapshot" : "the log"}`);
     assert.ok(hasSnapshot || outageMs < snapshotAfterMs, "the outage no longer makes the member need a snapshot");
     await waitFor(0.5);
-    await backUp(m1);
+    const backupStartMs = performance.now();
+    const warnings = await backUp(m1);
+    console.log(`the backup took ${Math.round((performance.now() - backupStartMs) / 1000)} s\n${warnings}`.trimEnd());
     await waitFor(0.8);
     await renewCertificates(site);
   }

@@ -100,9 +100,13 @@ export class Host {
     return command;
   }
 
-  async tryCtl(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
+  async tryCtl(
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+    timeoutMs = hangTimeout.withinMs,
+  ): Promise<CommandResult> {
     const command = this.begin(args, env);
-    return command.end(hangTimeout.withinMs).finally(() => this.#commands.delete(command));
+    return command.end(timeoutMs).finally(() => this.#commands.delete(command));
   }
 
   /** @returns standard output */
