@@ -54,6 +54,20 @@ test("a sector that is unreadable or zeroed loses nothing if it is before the st
   }
 });
 
+test("a bad page is not read again, however much other damage the segment has", async (t) => {
+  const bytes = await segmentOf(100, 500);
+  const disk = await diskWith(bytes, 64 << 10);
+  const [, file] = disk.walk(dir).next().value!;
+  for (const offset of frameOffsets(bytes).slice(4, 40)) file.damage(Buffer.from("damaged"), offset + 12);
+  const badSectors = [30_000, 40_000];
+  for (const position of badSectors) file.breakSector(position);
+  const reads = t.mock.method(file, "hasBadSector").mock;
+  const { loss, entries } = await read(disk, 90);
+  assert.deepEqual([loss, entries.length], ["none", 10]);
+  // One large read fails, and then the read of each bad page.
+  assert.equal(reads.calls.filter(({ result }) => result).length, 1 + badSectors.length);
+});
+
 test("a torn write is no loss, unless the WAL ends before the start", async () => {
   const bytes = await segmentOf(5);
   const disk = await diskWith(bytes.subarray(0, frameOffsets(bytes).at(-2)! + 20));

@@ -101,22 +101,28 @@ const pageBytes = 4096;
 /** Each failed read may take seconds. After this many bad pages, the rest of the file counts as unreadable. */
 const badPagesMax = 16;
 
-/** Reads pages that the medium cannot supply as bytes that are neither a record nor unwritten. */
+/**
+ * Reads pages that the medium cannot supply as bytes that are neither a record nor unwritten. A bad page is never read
+ * from the medium again, because the search for the next record covers the same pages after every gap.
+ */
 function maskBadPages(file: ReadOnlyFile): ReadOnlyFile {
   const bad = new Set<number>();
-  const tryRead = (into: Buffer, position: number): Promise<number | undefined> =>
-    file.read(into, position).catch((error: unknown) => {
+  const tryRead = async (into: Buffer, position: number): Promise<number | undefined> => {
+    if (bad.size >= badPagesMax) return undefined;
+    if (bad.values().some((page) => page < position + into.length && position < page + pageBytes)) return undefined;
+    return file.read(into, position).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error;
       return undefined;
     });
+  };
   const read = async (into: Buffer, position: number): Promise<number> => {
-    const count = bad.size < badPagesMax ? await tryRead(into, position) : undefined;
+    const count = await tryRead(into, position);
     if (count !== undefined) return count;
     const end = Math.min(position + into.length, await file.size());
     for (let page = position - (position % pageBytes); page < end; page += pageBytes) {
       const from = Math.max(page, position);
       const part = into.subarray(from - position, Math.min(end, page + pageBytes) - position);
-      if (bad.size < badPagesMax && !bad.has(page) && (await tryRead(part, from)) !== undefined) continue;
+      if ((await tryRead(part, from)) !== undefined) continue;
       bad.add(page);
       part.fill(0xff);
     }
