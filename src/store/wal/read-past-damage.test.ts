@@ -57,7 +57,7 @@ test("a sector that is unreadable or zeroed loses nothing if it is before the st
 test("a bad page is not read again, however much other damage the segment has", async (t) => {
   const bytes = await segmentOf(100, 500);
   const disk = await diskWith(bytes, 64 << 10);
-  const [, file] = disk.walk(dir).next().value!;
+  const [, file] = [...disk.walk(dir)][0]!;
   for (const offset of frameOffsets(bytes).slice(4, 40)) file.damage(Buffer.from("damaged"), offset + 12);
   const badSectors = [30_000, 40_000];
   for (const position of badSectors) file.breakSector(position);
