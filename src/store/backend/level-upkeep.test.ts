@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../platform/base/testing/memory-disk.ts";
+import type { MemoryFile } from "../../platform/base/testing/memory-file.ts";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../platform/base/testing/test-run.ts";
 import { hostDisk } from "../../platform/host/index.ts";
@@ -146,5 +147,49 @@ test("a rotation waits if the disk is full at any of its writes", async () => {
       await count(await openSimulatedBackend({ ...simulated, disk: disk.crashed({ unsynced: "lost" }) })),
       2,
     );
+  }
+});
+
+/** Returns an open backend, and its one file of each of LevelDB's kinds. */
+async function openWithAllFiles() {
+  const disk = new MemoryDisk();
+  const backend = await openSimulatedBackend({ dir: "/store", writeBufferBytes: 1_000, disk });
+  await write(backend, 10, true);
+  await backend.defragment();
+  await write(backend, 10, true);
+  const find = (pattern: RegExp) => [...disk.walk("/store")].findLast(([path]) => pattern.test(path))![1];
+  const files = { CURRENT: find(/CURRENT$/), log: find(/\.log$/), manifest: find(/MANIFEST/), table: find(/\.ldb$/) };
+  return { disk, backend, files };
+}
+
+test("with any two of LevelDB's files damaged, the checks replace both or report damage", async () => {
+  const ways = {
+    overwritten: (file: MemoryFile) => file.damage(Buffer.of(1, 1, 1, 1), 0),
+    unreadable: (file: MemoryFile) => file.breakSector(0),
+  };
+  const kinds = ["CURRENT", "log", "manifest", "table"] as const;
+  const faults = kinds.flatMap((kind) => Object.entries(ways).map(([way, apply]) => ({ kind, way, apply })));
+  for (const pair of faults.flatMap((one, at) => faults.slice(at).map((other) => [one, other]))) {
+    const name = pair.map(({ kind, way }) => `${kind} ${way}`).join(", ");
+    const { disk, backend, files } = await openWithAllFiles();
+    for (const { kind, apply } of pair) apply(files[kind]);
+    const isReplaceable = pair.every(({ kind }) => kind === "CURRENT" || kind === "log");
+    await assert.doesNotReject(backend.scrub(disk), name);
+    await assert.doesNotReject(backend.recheck(disk), name);
+    assert.equal(backend.damage === undefined, isReplaceable, name);
+  }
+});
+
+test("a file that cannot be replaced counts as damage until it has been", async () => {
+  for (const failure of ["ENOSPC", "EIO"] as const) {
+    const { disk, backend, files } = await openWithAllFiles();
+    files.CURRENT.damage(Buffer.of(1), 0);
+    disk.configure({ onOperation: ({ kind }) => (kind === "write" ? failure : undefined) });
+    await backend.scrub(disk);
+    await backend.recheck(disk);
+    assert.match(String(backend.damage), /CURRENT is damaged/);
+    disk.configure({ onOperation: () => undefined });
+    await backend.recheck(disk);
+    assert.equal(backend.damage, undefined);
   }
 });

@@ -63,14 +63,19 @@ export class LevelUpkeep {
     await verify().catch((error: unknown) => this.#renewFile(error).then(verify));
   }
 
-  /** Replaces a damaged file whose content the open database has in memory. @throws the error for any other file */
+  /**
+   * Tries to replace a damaged file whose content the open database has in memory.
+   * @throws the error for any other file
+   */
   async #renewFile(error: unknown): Promise<void> {
     const { disk, logger, path, assertUsable, betweenBatches } = this.#deps;
     const name = error instanceof DamagedFileError ? error.fileName : "";
     if (!isLog(name) && name !== "CURRENT") throw error;
     assertUsable();
     logger?.warn("replacing a damaged file of the backend", { error: errorMessage(error) });
-    await (isLog(name) ? this.compact(noKeys) : betweenBatches(() => renewCurrent(disk, path)));
+    const renewal = isLog(name) ? this.compact(noKeys) : betweenBatches(() => renewCurrent(disk, path));
+    // The caller verifies again. An error from here would hide the damage, and the member would never be repaired.
+    await renewal.catch((cause: unknown) => logger?.warn("could not replace the file", { error: errorMessage(cause) }));
   }
 
   noteBatch(operations: readonly LevelOperation[]): void {
