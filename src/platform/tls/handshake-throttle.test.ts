@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HandshakeThrottle } from "./handshake-throttle.ts";
-import { handshakesMsPerTick, resumedPerTick } from "./limits.ts";
+import { handshakesMsPerTick, readAtOnceMax, resumedPerTick, rotatedAtOnce, rotationMs } from "./limits.ts";
 import { HeldClock } from "./testing/held-clock.ts";
 
 class FakeSocket {
@@ -23,11 +23,24 @@ function setUp(count: number) {
   const sockets = Array.from({ length: count }, () => new FakeSocket());
   for (const socket of sockets) turns.watch(socket);
   const useUpTick = async (): Promise<void> => {
-    turns.heard();
+    const other = new FakeSocket();
+    turns.heard(other);
     await clock.advance(handshakesMsPerTick);
-    turns.heard();
+    turns.heard(other);
   };
-  return { clock, turns, sockets, useUpTick };
+  const reading = () => sockets.filter(({ isRead }) => isRead);
+  /** Runs the given number of rotations, and returns the sockets that were read. */
+  const rotate = async (times: number): Promise<Set<FakeSocket>> => {
+    const read = new Set<FakeSocket>();
+    for (let n = 0; n < times; n++) {
+      await clock.advance(rotationMs);
+      while (clock.isTickDue) await clock.nextTick();
+      assert.equal(reading().length, readAtOnceMax);
+      for (const socket of reading()) read.add(socket);
+    }
+    return read;
+  };
+  return { clock, turns, sockets, useUpTick, reading, rotate };
 }
 
 test("when the time of a tick is used up, all handshakes pause, and a few resume in each later tick", async () => {
@@ -62,4 +75,40 @@ test("a handshake that finishes while it is paused resumes, and is not paused ag
   await clock.nextTick();
   await useUpTick();
   assert.equal(sockets[0]!.isRead, true);
+});
+
+test("a tick pauses a limited number of sockets, however many handshakes are unfinished", async () => {
+  const { clock, sockets, useUpTick, reading } = setUp(3 * readAtOnceMax);
+  assert.deepEqual(reading(), sockets.slice(-readAtOnceMax));
+  await useUpTick();
+  assert.deepEqual(reading(), []);
+  while (clock.isTickDue) await clock.nextTick();
+  assert.deepEqual(reading(), sockets.slice(0, readAtOnceMax));
+});
+
+test("silent clients keep no socket from being read, and the rotation ends when they leave", async () => {
+  const { clock, turns, sockets, reading, rotate } = setUp(3 * readAtOnceMax);
+  assert.equal((await rotate(sockets.length / rotatedAtOnce)).size, sockets.length);
+  for (const socket of sockets) turns.forget(socket);
+  await clock.advance(rotationMs);
+  while (clock.isTickDue) await clock.nextTick();
+  assert.equal(reading().length, sockets.length);
+  assert.equal(clock.pendingTimers, 0);
+});
+
+test("the rotation extends the timeout only by the pauses that preceded a message", async () => {
+  const { clock, turns, sockets, rotate } = setUp(2 * readAtOnceMax);
+  const [silent, slow] = sockets;
+  const rotationsPerPause = readAtOnceMax / rotatedAtOnce;
+  await clock.advance(rotationMs);
+  await clock.advance(5_000);
+  await clock.nextTick();
+  slow!.ssl.onhandshakestart();
+  while (clock.isTickDue) await clock.nextTick();
+  // Both sockets are paused and resumed twice more, and their next pause has just begun.
+  await rotate(5 * rotationsPerPause);
+  assert.deepEqual(
+    [silent!, slow!].map((socket) => turns.pausedMs(socket, clock.monotonicMs())),
+    [0, rotationMs + 5_000],
+  );
 });

@@ -151,7 +151,7 @@ export class Handshakes {
     socket.on("error", onError);
     socket.on("close", finish);
     socket.once("secure", () => {
-      this.#throttle.heard();
+      this.#throttle.heard(socket);
       void this.#findRejection(remote).then((rejection) => {
         finish();
         if (socket.destroyed) return;

@@ -24,8 +24,8 @@ export const handshakesMax = (): number => countWithin(1 / 16, 80_000);
  */
 export const handshakeUnderLoadMaxMs = 3_000;
 export const helloUnderLoadMaxMs = 1_000;
-/** Handshakes aborted per event loop tick. */
-export const abortedPerTick = 100;
+/** Handshakes aborted per event loop tick, at about 0.1 ms each. */
+export const abortedPerTick = 50;
 /** The limit on connections that wait for their handshake, at 4 KB each. Further connections are closed. */
 export const waitingMax = (): number => countWithin(1 / 32, 4_000);
 /**
@@ -36,6 +36,11 @@ export const handshakesPerTick = 4;
 /** Time budget for handshakes per tick. The others are then paused, and `resumedPerTick` resume in each later tick. */
 export const handshakesMsPerTick = 3;
 export const resumedPerTick = 4;
+/** Unfinished handshakes whose sockets are read at once. All may have to be paused in one tick, at about 5 µs each. */
+export const readAtOnceMax = 1_000;
+/** While there are more, this many give up their place at each interval: 10,000 sockets are read within about 1 s. */
+export const rotatedAtOnce = 100;
+export const rotationMs = 10;
 
 /** Timeout of the DNS lookups that match a peer's source IP against its certificate. */
 export const nameCheckMaxMs = 5_000;

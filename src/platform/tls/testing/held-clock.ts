@@ -8,6 +8,10 @@ export class HeldClock extends ManualClock {
     this.#held.push(run);
   }
 
+  get isTickDue(): boolean {
+    return this.#held.length > 0;
+  }
+
   /** Waits until there are callbacks, and runs those. */
   async nextTick(): Promise<void> {
     while (this.#held.length === 0) await this.yield();
