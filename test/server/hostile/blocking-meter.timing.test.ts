@@ -6,12 +6,17 @@ import { BlockingMeter } from "./blocking-meter.ts";
 
 const workMs = 30;
 
-/** Returns the median of nine iterations, each of which repeats `step` for `workMs`. */
-function measure(step: () => void): number {
+function repeat(step: () => void): void {
+  const endMs = performance.now() + workMs;
+  while (performance.now() < endMs) step();
+}
+
+/** Returns the median of nine iterations, each of which calls `before` and then repeats `step` for `workMs`. */
+function measure(step: () => void, before?: (meter: BlockingMeter) => void): number {
   const meter = new BlockingMeter();
   const results = Array.from({ length: 9 }, () => {
-    const endMs = performance.now() + workMs;
-    while (performance.now() < endMs) step();
+    before?.(meter);
+    repeat(step);
     meter.tick();
     return meter.takeWorstMs();
   });
@@ -26,4 +31,13 @@ test("work in the process and in the kernel counts", (t) => {
     const measuredMs = measure(step);
     assert.ok(measuredMs > 0.85 * workMs, `${measuredMs} ms of ${workMs} ms were measured`);
   }
+});
+
+test("excluded work does not count, but the rest of its iteration does", () => {
+  const buffer = Buffer.alloc(64 << 10);
+  const measuredMs = measure(
+    () => buffer.reverse(),
+    (meter) => meter.exclude(() => repeat(() => buffer.reverse())),
+  );
+  assert.ok(measuredMs > 0.7 * workMs && measuredMs < 1.5 * workMs, `${measuredMs} ms of ${workMs} ms were measured`);
 });

@@ -1,6 +1,6 @@
 // The duration of single event loop iterations, as CPU time of the main thread. Time in which the machine ran something
-// else does not count, nor do V8's garbage collections, which depend on the size of the heap and not on what is done in
-// an iteration.
+// else does not count, nor do V8's garbage collections and malloc_trim, which depend on the size of the heap and not on
+// what is done in an iteration.
 import { PerformanceObserver, performance } from "node:perf_hooks";
 import { sampledCpuMs, samplePeriodMs } from "./sampled-cpu-time.ts";
 
@@ -25,9 +25,11 @@ function readClocks(): { readonly ms: number; readonly cpuMs: number; readonly s
   return { ms: performance.now(), cpuMs: (user + system) / microsecondsPerMs, sampledMs: sampledCpuMs() };
 }
 
+type Pause = Pick<PerformanceEntry, "startTime" | "duration">;
+
 export class BlockingMeter {
   readonly #observer = new PerformanceObserver((list) => this.#pauses.push(...list.getEntries()));
-  #pauses: PerformanceEntry[] = [];
+  #pauses: Pause[] = [];
   #iterations: Iteration[] = [];
   #last = readClocks();
 
@@ -42,6 +44,14 @@ export class BlockingMeter {
     const cpuMs = Math.min(now.cpuMs - this.#last.cpuMs, now.sampledMs - this.#last.sampledMs + samplePeriodMs);
     if (cpuMs > longMs) this.#iterations.push({ fromMs: this.#last.ms, toMs: now.ms, cpuMs });
     this.#last = now;
+  }
+
+  /** Runs `work` without counting its time. */
+  exclude<T>(work: () => T): T {
+    const startTime = performance.now();
+    const result = work();
+    this.#pauses.push({ startTime, duration: performance.now() - startTime });
+    return result;
   }
 
   /** The longest iteration since the last call. */
