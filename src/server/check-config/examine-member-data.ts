@@ -14,7 +14,8 @@ const about = "--data-dir";
 
 /** Reports what a start would do about the WAL and the backend. */
 export async function examineMemberData(settings: Settings, isRunning: boolean): Promise<Finding[]> {
-  const { name, dataDir, walDir, autoRepair: isAutomatic, forceNewCluster: isForced } = settings;
+  const { name, dataDir, walDir, autoRepair: isAutomatic, forceNewCluster } = settings;
+  const forcedBy = forceNewCluster ? "flag" : undefined;
   const { previewRestart, previewStart } = await import("../core/index.ts");
   const clock = new RealClock();
   const place = { clock, disk: withReadRetries(hostDisk(), clock), dirs: memberPaths(dataDir, walDir) };
@@ -30,7 +31,7 @@ export async function examineMemberData(settings: Settings, isRunning: boolean):
     // A start first puts other data into place.
     if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) return [];
     const preview = await keepAliveDuring(
-      isRunning ? previewRestart(place) : previewStart({ ...place, name, expected, isAutomatic, isForced }),
+      isRunning ? previewRestart(place) : previewStart({ ...place, name, expected, isAutomatic, forcedBy }),
     );
     if (preview.kind === "start") return [];
     const { detail } = preview;

@@ -1,6 +1,6 @@
 // Goal: a member without others uses all that it has, destroys nothing, and names a remedy that works.
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { etcdutlOutput } from "../../bin/etcdutl/etcdutl.ts";
@@ -119,6 +119,28 @@ test("a forced start of the last survivor does not wait for the lost members", a
     for (const member of cluster.members) await member.kill();
     for (const path of listFiles(m1.dataDir, ".seg")) rmSync(path);
     assert.match(await awaitRefusal(m1, ["--force-new-cluster"]), /etcdutl snapshot salvage/);
+  });
+});
+
+test("an interrupted recovery gives up a damaged end of the WAL only with consent, unlike --force-new-cluster", async () => {
+  await withData([appliance, appliance], async (cluster, [m1, m2]) => {
+    await Promise.all(cluster.members.map((member) => member.stop()));
+    for (const member of cluster.members) appendGarbage(member);
+    // The log no longer ends where the marker says, so the recovery has begun and must be completed.
+    const marker = join(m1.dataDir, "member/RECOVERING");
+    writeFileSync(marker, JSON.stringify({ lastTerm: 1, lastIndex: 1, expiresAtMs: 0 }));
+    const refusal = await awaitRefusal(m1);
+    assert.match(refusal, /may have lost acknowledged writes/);
+    acceptLoss(refusal);
+    m1.start();
+    await awaitRepairs(m1, 1);
+    await put(m1, ["alone", "1"]);
+    assert.ok(!existsSync(marker));
+    await m1.stop();
+
+    m2.start(["--force-new-cluster"]);
+    await awaitRepairs(m2, 0);
+    await put(m2, ["alone", "1"]);
   });
 });
 

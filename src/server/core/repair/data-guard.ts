@@ -191,7 +191,7 @@ export class DataGuard {
       replayable: mayBeMigrated ? undefined : await findReplayable(repair.deps, lastIndex),
       backendBytes: state.store.sizeBytes,
       freeBytes: await findRepairSpace(repair.deps),
-      isForced: false,
+      forcedBy: undefined,
       isRunning: true,
       failures: { local: repair.replayFailure },
       cluster: undefined,

@@ -22,7 +22,7 @@ import {
 import { formatNames } from "./survey.ts";
 
 export function planLog(facts: Facts, cluster: ClusterFacts): LogStep | Obstacle {
-  const { log, isAutomatic, isForced } = facts;
+  const { log, isAutomatic, forcedBy } = facts;
   if (log.kind !== "damaged") return { kind: "keep" };
   const own = facts.position!;
   const hasIds = (own.clusterId ?? cluster.clusterId) !== undefined;
@@ -32,7 +32,7 @@ export function planLog(facts: Facts, cluster: ClusterFacts): LogStep | Obstacle
   const isManual = !isAutomatic || cluster.isMixed || isBesideOld;
   const isAlone = cluster.peers.length === 0;
   // The vote of a single member does not matter, and a WAL that merely ends early has nothing more to give.
-  if (log.opens && (isManual || isForced || (isAlone && log.loss !== "entries"))) return { kind: "keep" };
+  if (log.opens && (isManual || forcedBy === "flag" || (isAlone && log.loss !== "entries"))) return { kind: "keep" };
   const step = (hasIds && !isManual ? proveSafe(own, cluster) : undefined) ?? acceptLoss(own, cluster);
   if (step !== undefined) return step;
   const remedy = chooseRemedy(facts, cluster);

@@ -90,7 +90,14 @@ function factsOf(log: LogState, backend: BackendState, cluster: ClusterFacts, fr
     ...{ log, backend, cluster, others: cluster.peers.map(({ member }) => member), backendBytes: 1 << 20 },
     position: { ...waiting, term: 5, hasAllEntries, hasBackend },
     replayable: fromIndex === undefined ? undefined : { fromIndex, bytes: 1 << 20 },
-    ...{ freeBytes: 1 << 30, isAutomatic: true, isForced: false, isRunning: false, isDiskFailing: false, failures: {} },
+    ...{
+      freeBytes: 1 << 30,
+      isAutomatic: true,
+      forcedBy: undefined,
+      isRunning: false,
+      isDiskFailing: false,
+      failures: {},
+    },
   };
 }
 
@@ -108,7 +115,8 @@ const variations: ((facts: Facts) => Facts | false)[] = [
   (facts) => facts.log.kind === "damaged" && accepting(facts, 40),
   (facts) =>
     facts.log.kind === "intact" && "opens" in facts.backend && facts.backend.opens && { ...facts, isRunning: true },
-  (facts) => !facts.isRunning && { ...facts, isForced: true },
+  (facts) => !facts.isRunning && { ...facts, forcedBy: "flag" },
+  (facts) => facts.forcedBy === "flag" && { ...facts, forcedBy: "recovery" },
 ];
 
 function* listFacts(): Generator<Facts> {
@@ -121,16 +129,16 @@ function* listFacts(): Generator<Facts> {
   }
 }
 
-const isAlone = ({ others, isForced }: Facts): boolean => isForced || others.length === 0;
+const isAlone = ({ others, forcedBy }: Facts): boolean => forcedBy !== undefined || others.length === 0;
 const otherVoters = (facts: Facts) =>
-  facts.isForced ? [] : facts.cluster!.peers.filter(({ member }) => !member.isLearner).map(({ position }) => position);
+  facts.forcedBy ? [] : facts.cluster!.peers.filter(({ member }) => !member.isLearner).map(({ position }) => position);
 const isQuorumOf = (facts: Facts, count: number): boolean => 2 * count > otherVoters(facts).length + 1;
 
 function keepsEntries(facts: Facts, { log }: Plan): boolean {
   if (log.kind === "keep" || facts.position!.hasAllEntries) return true;
   if (log.incomplete?.acceptedIndex !== undefined)
     return facts.position!.acceptedIndexes.includes(log.incomplete.acceptedIndex);
-  if (!facts.isForced && log.indexMin === facts.cluster!.quorum?.leader?.index) return true;
+  if (!facts.forcedBy && log.indexMin === facts.cluster!.quorum?.leader?.index) return true;
   const voters = otherVoters(facts);
   if (log.incomplete !== undefined) return voters.length === 1 && (voters[0] as DataPosition).hasAllEntries;
   // No quorum with this member may have held an entry that it now lacks.
@@ -171,10 +179,16 @@ const rules: Record<string, (facts: Facts, decision: Decision) => boolean> = {
     return otherVoters(facts).every((one) => typeof one !== "string" && one.term <= term);
   },
   "a damaged WAL is cut off only if that is harmless or the operator's choice": (facts, decision) => {
-    const { log, isAutomatic, isForced, cluster } = facts;
+    const { log, isAutomatic, forcedBy, cluster } = facts;
     const cuts = decision.kind === "repair" ? decision.log.kind === "keep" : ["start", "run"].includes(decision.kind);
     if (log.kind !== "damaged" || !cuts) return true;
-    return log.opens && (!isAutomatic || isForced || cluster!.isMixed || (isAlone(facts) && log.loss !== "entries"));
+    return (
+      log.opens &&
+      (!isAutomatic ||
+        forcedBy === "flag" ||
+        (!forcedBy && cluster!.isMixed) ||
+        (isAlone(facts) && log.loss !== "entries"))
+    );
   },
   "diverged data is replaced only by a majority's": ({ backend, cluster }, plan) =>
     backend.kind !== "diverged" ||

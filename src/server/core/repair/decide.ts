@@ -11,11 +11,12 @@ import { createObstacle, isQuorum } from "./positions.ts";
 const alone: ClusterFacts = { peers: [], voters: 1, clusterId: undefined, isMixed: false, quorum: undefined };
 
 export function decide(facts: Facts): Decision {
-  const { log, backend, isForced, isRunning } = facts;
+  const { log, backend, forcedBy, isRunning } = facts;
   if (backend.kind === "newer")
     return refuse({ kind: "text", text: "install the release that wrote it, or a later one" });
   if (log.kind === "misplaced") return refuse({ kind: "text", text: log.remedy });
   if (log.kind === "intact" && backend.kind === "intact") return { kind: "start" };
+  const isForced = forcedBy !== undefined;
   const isAlone = isForced || facts.others.length === 0;
   if (facts.position === undefined)
     return refuse(isForced ? { kind: "salvage", at: undefined } : { kind: "replace-or-salvage" });

@@ -48,8 +48,11 @@ export interface LocalFacts {
 
 export interface Facts extends LocalFacts {
   readonly isAutomatic: boolean;
-  /** The operator has declared all other members lost. */
-  readonly isForced: boolean;
+  /**
+   * Set if the operator has declared all other members lost. `--force-new-cluster` accepts whatever the WAL still has.
+   * `etcdctl cluster recover` accepts only the loss of entries that this member never had.
+   */
+  readonly forcedBy: "flag" | "recovery" | undefined;
   readonly isRunning: boolean;
   /** The limit on repairs is reached. */
   readonly isDiskFailing: boolean;

@@ -15,7 +15,7 @@ import type { DataPosition, EntryPosition } from "../../peer/index.ts";
 import { applyChanges, formatVoters } from "../membership/known-members.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
 import type { DataFault } from "./data-fault.ts";
-import type { BackendState, LocalFacts, LogState } from "./facts.ts";
+import type { BackendState, Facts, LocalFacts, LogState } from "./facts.ts";
 import { findReplayable } from "./find-replayable.ts";
 import {
   type DataPlace,
@@ -33,8 +33,8 @@ interface InspectionDeps extends DataPlace {
   readonly journal: RepairJournal;
   /** What has gone wrong with this data since the process was started. */
   readonly fault: DataFault | undefined;
-  /** The member continues alone, so it does not matter how its data compares with that of the others. */
-  readonly isForced: boolean;
+  /** If set, the member continues alone, so it does not matter how its data compares with that of the others. */
+  readonly forcedBy: Facts["forcedBy"];
   /** The members according to the settings, in case the data names none. */
   readonly expected: readonly ClusterMember[];
   readonly onMigration?: (progress: MigrationProgress) => void;
@@ -72,7 +72,7 @@ export async function inspectData(deps: InspectionDeps): Promise<Inspection> {
       ...(found.kind === "usable" && { preparedIndex: found.begin }),
     });
   let stored = await inspect(fault !== undefined);
-  const isLogLost = pending?.isLogLost === true && !(deps.isForced && found.kind === "usable");
+  const isLogLost = pending?.isLogLost === true && !(deps.forcedBy !== undefined && found.kind === "usable");
   // During a repair, the backend may be a copy that is ahead of the WAL.
   const syncedIndex = stored.kind === "usable" && pending === undefined ? stored.position.index : 0;
   const cause = isLogLost ? pending.cause : describeLogDamage(found, syncedIndex);
@@ -93,7 +93,7 @@ async function judgeBackend(
   deps: InspectionDeps & { readonly found: FoundLog },
 ): Promise<BackendState> {
   const { disk, clock, dirs, fault, found } = deps;
-  const pending = deps.isForced ? undefined : deps.journal.pending;
+  const pending = deps.forcedBy === undefined ? deps.journal.pending : undefined;
   if (stored.kind === "newer")
     return { kind: "newer", cause: `the backend at ${dirs.store} has the newer data format ${stored.format}` };
   if (pending?.isDiverged) return { kind: "diverged", cause: pending.cause, opens: false };

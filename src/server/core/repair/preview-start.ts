@@ -14,7 +14,7 @@ type Preview =
 /** What a start would do with the data of a stopped member. It changes nothing, and contacts no other member. */
 export async function previewStart(
   deps: DataPlace &
-    Pick<Facts, "isAutomatic" | "isForced"> & { readonly name: string; readonly expected: Facts["others"] },
+    Pick<Facts, "isAutomatic" | "forcedBy"> & { readonly name: string; readonly expected: Facts["others"] },
 ): Promise<Preview> {
   const journal = new RepairJournal(deps);
   await journal.load();

@@ -5,6 +5,7 @@ import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { MemberDeps, MemberDirs } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import { describeDamage, isStoreDamage } from "../repair/data-fault.ts";
+import type { Facts } from "../repair/facts.ts";
 import type { FoundLog } from "../repair/inspect-log.ts";
 import { uncachedDisk } from "../repair/scrubber.ts";
 import type { RuntimeDeps } from "../runtime/runtime-deps.ts";
@@ -24,9 +25,9 @@ interface OpenedData {
 export async function openData(options: MemberOptions, deps: DataDeps): Promise<OpenedData> {
   const { repair } = deps;
   if (repair === undefined) return open(options, deps);
-  const isForced = options.forceNewCluster !== undefined || (await options.recovery?.request.isClaimed()) === true;
+  const forcedBy = await findForce(options);
   const expected = options.join?.members ?? listMembers(options, deps.sha1);
-  const repairDeps = { ...deps, options, repair, isForced, expected };
+  const repairDeps = { ...deps, options, repair, forcedBy, expected };
   const found = await repairData({ ...repairDeps, fault: repair.deps.fault });
   try {
     return await open(options, { ...deps, found });
@@ -42,6 +43,11 @@ export async function openData(options: MemberOptions, deps: DataDeps): Promise<
     } as const;
     return open(options, { ...deps, found: await repairData({ ...repairDeps, fault }) });
   }
+}
+
+async function findForce({ forceNewCluster, recovery }: MemberOptions): Promise<Facts["forcedBy"]> {
+  if (forceNewCluster !== undefined) return "flag";
+  return (await recovery?.request.isClaimed()) ? "recovery" : undefined;
 }
 
 async function open(options: MemberOptions, deps: DataDeps & { readonly found?: FoundLog }): Promise<OpenedData> {

@@ -17,7 +17,7 @@ import { StartError } from "./start-error.ts";
 
 interface RepairDataDeps extends Omit<BuildDeps, "identity"> {
   readonly fault: DataFault | undefined;
-  readonly isForced: boolean;
+  readonly forcedBy: Facts["forcedBy"];
   readonly expected: readonly ClusterMember[];
 }
 
@@ -97,12 +97,12 @@ async function recordFault(repair: Repair, { kind, cause, peers }: DataFault): P
 
 /** Decides, and carries out plans until one succeeds or there is none left. */
 async function attempt(round: Round, deps: RepairDataDeps): Promise<Exclude<Decision, { readonly kind: "survey" }>> {
-  const { repair, isForced, fault } = deps;
+  const { repair, forcedBy, fault } = deps;
   const { clock, sources } = repair.deps;
   const inspection = await withRemedies(round.inspection, repair);
   const { position, isLearner } = inspection;
   const decideWith = (cluster: ClusterFacts | undefined): Decision =>
-    decide({ ...inspection, ...repair.policy, isForced, isRunning: false, failures: round.failures, cluster });
+    decide({ ...inspection, ...repair.policy, forcedBy, isRunning: false, failures: round.failures, cluster });
   repair.position = position;
   for (let cluster: ClusterFacts | undefined; ; ) {
     const decision = decideWith(cluster);
