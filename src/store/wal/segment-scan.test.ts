@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
+import { salvageMetadata } from "./damaged-log.ts";
 import { WalCorruptionError } from "./errors.ts";
 import { putFrameHeader, readFrameHeader } from "./frame.ts";
 import { formatSegmentName, parseSegmentName } from "./segment-name.ts";
-import { diskWith, firstSegment, open, segmentOf } from "./testing/log-fixture.ts";
+import { SegmentScan } from "./segment-scan.ts";
+import { clock, dir, diskWith, firstSegment, metadata, open, segmentOf } from "./testing/log-fixture.ts";
 
 async function assertReadsOrRefuses(bytes: Buffer, size = bytes.length): Promise<void> {
   const disk = await diskWith(bytes, size);
@@ -39,6 +41,25 @@ test("a WAL with bytes changed, removed or inserted is read or rejected as corru
     }),
     { numRuns: 200 },
   );
+});
+
+test("a segment that is truncated during a scan ends as if it had been that short before", async () => {
+  const whole = await segmentOf(3);
+  const options = { clock, crc: 0, visit: () => undefined };
+  for (let length = 0; length <= whole.length; length++) {
+    const file = await (await diskWith(whole.subarray(0, length))).open(firstSegment, "existing");
+    const truncated = { read: file.read.bind(file), size: async () => 4096, close: () => file.close() };
+    assert.deepEqual(await new SegmentScan(truncated, options).run(), await new SegmentScan(file, options).run());
+  }
+});
+
+test("the metadata is salvaged from a segment that is shorter than a sector", async () => {
+  const whole = await segmentOf(3);
+  const metadataEnd = Math.ceil((whole.indexOf(metadata) + metadata.length) / 8) * 8;
+  for (let length = 0; length <= whole.length; length++) {
+    const found = await salvageMetadata(await diskWith(whole.subarray(0, length)), { dir, clock });
+    assert.deepEqual(found, length < metadataEnd ? undefined : metadata, `${length} bytes`);
+  }
 });
 
 test("a frame header survives writing and reading, and any other top byte is rejected", () => {
