@@ -55,6 +55,7 @@ export class DisasterRun {
     site.count(`${site.plan.memberCount} voters, ${site.learners} learners`);
     while (site.machines.length < site.plan.memberCount) site.add(site.takeNumber()).switchOn();
     await this.#requireReturn("a new cluster starts");
+    this.#operator.takeBackup();
     await this.#causeFaults({ isDamaging: false, durationMs: faultsMs });
     await this.#requireReturn("transient errors leave no outage");
     for (let spentMs = faultsMs; spentMs < this.#options.minutes * 60_000; spentMs += faultsMs) {

@@ -1,4 +1,5 @@
 import { writeFile } from "../../../src/platform/base/index.ts";
+import type { MemoryDisk } from "../../../src/platform/base/testing/memory-disk.ts";
 import { recoveryMarkerPath } from "../../../src/platform/host/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { SimulationFailure } from "../cluster/failure.ts";
@@ -18,10 +19,15 @@ export class Operator {
   readonly #ledger: Ledger;
   readonly #installed = new Set<bigint>();
   readonly #givenUp = new Set<bigint | undefined>();
+  #backup: MemoryDisk | undefined;
 
   constructor(site: Site, ledger: Ledger) {
     this.#site = site;
     this.#ledger = ledger;
+  }
+
+  takeBackup(): void {
+    this.#backup = this.#site.machines[0]!.disks.files.crashed({ unsynced: "kept" });
   }
 
   /** Follows the remedy of any one member. @throws {SimulationFailure} if none has one */
@@ -43,7 +49,7 @@ export class Operator {
     if (direct.length === 0) throw new SimulationFailure("a member prints a remedy", this.describe());
     const { machine, remedy } = pick(random, direct);
     trace.add(`operator follows ${machine.name}: ${remedy}\n${this.describe()}`);
-    const [, index, name] = /after log index (\d+).*: on (m\d+), run/.exec(remedy) ?? [];
+    const [, index, name] = /after log index (\d+).*: on (\w+), run/.exec(remedy) ?? [];
     const hasQuorum = machines.some((one) => one.running?.member.raft.isLeader);
     const applicable = hasQuorum ? remedy : remedy.replace(/if other members have a quorum.*; otherwise/, "");
     const command = /touch|cluster recover|init --replace|snapshot salvage|systemctl restart/.exec(applicable)?.[0];
@@ -53,8 +59,7 @@ export class Operator {
       await this.#write(machine, /touch ([^ ;]+)/.exec(remedy)![1]!, "");
     } else if (command === "cluster recover") await this.recover(this.#site.find(name!)!, Number(index));
     else if (command === "init --replace") this.#site.retire(machine);
-    else if (command === "snapshot salvage")
-      await salvageAndRestore(machine, { site: this.#site, ledger: this.#ledger });
+    else if (command === "snapshot salvage") await this.#salvage(machine, remedy);
     else if (command === "systemctl restart") await this.#restart(machine);
     else throw new SimulationFailure("a remedy is a command", remedy);
   }
@@ -106,6 +111,16 @@ export class Operator {
       return false;
     });
     return response.kind === "answered" && response.result;
+  }
+
+  /** A member that has lost its ID with both its WAL and its backend may have nothing left to salvage. */
+  async #salvage(machine: Machine, remedy: string): Promise<void> {
+    const hasLostId = /init --replace.*; otherwise salvage/.test(remedy);
+    await salvageAndRestore(machine, {
+      site: this.#site,
+      ledger: this.#ledger,
+      backup: hasLostId ? this.#backup : undefined,
+    });
   }
 
   #readRemedy(machine: Machine): string {

@@ -1,3 +1,4 @@
+import type { MemoryDisk } from "../../../src/platform/base/testing/memory-disk.ts";
 import { LogChecker } from "../cluster/log-checker.ts";
 import { drawClockFaults } from "../cluster/plan.ts";
 import { restoreMachines, salvageToFile } from "../cluster/restore.ts";
@@ -7,10 +8,13 @@ import { MachineClock } from "../world/machine-clock.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Site } from "./site.ts";
 
-/** Like `etcdutl snapshot salvage` on one machine, followed by `etcdctl restore` on new ones. */
+/**
+ * Like `etcdutl snapshot salvage` on one machine, followed by `etcdctl restore` on new ones. If the salvage finds
+ * nothing, `backup` is restored instead. Without one, that fails the run.
+ */
 export async function salvageAndRestore(
   source: Machine,
-  { site, ledger }: { site: Site; ledger: Ledger },
+  { site, ledger, backup }: { site: Site; ledger: Ledger; backup?: MemoryDisk | undefined },
 ): Promise<void> {
   const { loop, random, plan, trace } = site;
   const clock = new MachineClock({ loop, random, incarnation: new Incarnation(loop) }, drawClockFaults(random, plan));
@@ -21,7 +25,12 @@ export async function salvageAndRestore(
     : (source.running?.member.raft.appliedIndex ?? source.position?.commit.index ?? 0);
   const disk = source.disks.files.crashed({ unsynced: "kept" });
   for (const machine of [...site.machines]) site.retire(machine);
-  const { report, file } = await salvageToFile(disk, clock);
+  const { report, file } = await salvageToFile(disk, clock).catch(async (error: unknown) => {
+    if (backup === undefined || !/Cannot salvage anything/.test(String(error))) throw error;
+    site.count("remedy: restore a backup");
+    const restored = await salvageToFile(backup, clock);
+    return { ...restored, report: { ...restored.report, lostKeys: ledger.keys } };
+  });
   trace.add(`salvaged ${source.name}: ${JSON.stringify(report)}`);
   const listed = new Set([...report.lostKeys, ...report.uncertainKeys.map(({ key }) => key)]);
   ledger.giveUp(lastIndex);

@@ -60,8 +60,9 @@ export class Site {
     return ++this.#lastNumber;
   }
 
+  /** Messages name a member by its ID until it has published its name. */
   find(name: string): Machine | undefined {
-    return this.machines.find((machine) => machine.name === name);
+    return this.machines.find((machine) => machine.name === name || machine.id?.toString(16) === name);
   }
 
   retire(machine: Machine): void {
