@@ -74,7 +74,7 @@ export class RepairJournal {
     this.#historyFile = new MarkerFile(
       disk,
       historyPath(dirs),
-      jsonMarker<RepairHistory>(({ repairs }) => Array.isArray(repairs)),
+      jsonMarker<RepairHistory>(({ repairs, ownsAlarm }) => Array.isArray(repairs) && typeof ownsAlarm === "boolean"),
     );
   }
 

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { test } from "node:test";
+import { writeFile } from "../../../platform/base/index.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
+import { historyPath, RepairJournal } from "./repair-journal.ts";
+
+const dirs = { wal: "/member/wal", snap: "/member/snap", store: "/member/store" };
+const path = historyPath(dirs);
+
+async function openJournal(history?: Buffer) {
+  const disk = new MemoryDisk();
+  await disk.makeDirectory(dirname(path));
+  if (history !== undefined) await writeFile(disk, path, history);
+  const journal = new RepairJournal({ disk, clock: new ManualClock(), dirs });
+  await journal.load();
+  return { disk, journal };
+}
+
+test("no flipped bit in the history makes a member forget that it has raised its alarm", async () => {
+  const { disk, journal } = await openJournal();
+  await journal.saveHistory({ ownsAlarm: true });
+  const whole = await disk.readFile(path);
+  for (let bit = 0; bit < 8 * whole.length; bit++) {
+    const damaged = Buffer.from(whole);
+    damaged[bit >> 3]! ^= 1 << (bit & 7);
+    assert.equal((await openJournal(damaged)).journal.ownsAlarm, true, damaged.toString());
+  }
+});
+
+test("an intact history does not claim an alarm that the member has not raised", async () => {
+  const { disk, journal } = await openJournal();
+  await journal.addRepair("cause");
+  const reopened = (await openJournal(await disk.readFile(path))).journal;
+  assert.deepEqual([reopened.ownsAlarm, reopened.recent.length], [false, 1]);
+});
