@@ -54,8 +54,10 @@ test("clusters repair the damaged files of a minority", async () => {
 
 test("clusters with damage on any number of members return, or print a remedy that works", async () => {
   // Add `--disaster` to replay one.
-  const reports = await passingRuns([1, 2, 6, 10, 11, 22, 63, 133, 166, 582683072], { isDisaster: true });
+  const reports = await passingRuns([1, 2, 6, 10, 11, 22, 63, 133, 166, 582683072, 700000114, 700000125], {
+    isDisaster: true,
+  });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
-  for (const kind of ["remedy: touch", "remedy: snapshot salvage", "site-wide power cut"])
+  for (const kind of ["remedy: touch", "remedy: snapshot salvage", "remedy: restore a backup", "site-wide power cut"])
     assert.ok(seen.has(kind), `no run has "${kind}"`);
 });
