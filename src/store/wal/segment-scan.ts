@@ -96,7 +96,7 @@ export class SegmentScan {
     rest.copy(slice);
     const count = await this.#file.read(slice.subarray(rest.length), offset + rest.length);
     this.#slice = slice.subarray(0, rest.length + count);
-    // The file ends earlier than its size said if the writer has truncated it meanwhile.
+    // The size is only an upper bound: a caller may pass a limit, and the writer may truncate the file meanwhile.
     if (this.#slice.length < slice.length) this.#fileBytes = offset + this.#slice.length;
     this.#sliceOffset = offset;
     this.#at = 0;
