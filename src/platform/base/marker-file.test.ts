@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { emptyMarker, jsonMarker, MarkerFile, type MarkerFormat } from "./marker-file.ts";
 import { MemoryDisk } from "./testing/memory-disk.ts";
 import { SeededRandom } from "./testing/seeded-random.ts";
+import { writeFile } from "./write-file.ts";
 
 const format: MarkerFormat<{ step: number }> = jsonMarker(({ step }) => Number.isInteger(step));
 const markerOn = (disk: MemoryDisk) => new MarkerFile(disk, "/member/A", format);
@@ -38,4 +39,27 @@ test("a marker that is invalid or unreadable is damaged, and other errors are th
   assert.equal(await markerOn(disk).read(), "damaged");
   await markerOn(disk).remove();
   assert.equal(await markerOn(disk.crashed({ unsynced: "lost" })).read(), undefined);
+});
+
+test("after any flipped bit, a JSON marker is either damaged or has the content that was written", async () => {
+  const content = { index: 48_230, install: "in", cause: "défaut" };
+  const anyObject = jsonMarker<object>(() => true);
+  const whole = Buffer.from(anyObject.format(content));
+  const disk = await withMarker();
+  const read = async (bytes: Buffer) => {
+    await writeFile(disk, "/member/A", bytes);
+    return new MarkerFile(disk, "/member/A", anyObject).read();
+  };
+  assert.deepEqual(await read(whole), content);
+  for (let bit = 0; bit < 8 * whole.length; bit++) {
+    const damaged = Buffer.from(whole);
+    damaged[bit >> 3]! ^= 1 << (bit & 7);
+    const found = await read(damaged);
+    if (found !== "damaged") assert.deepEqual(found, content, damaged.toString());
+  }
+});
+
+test("JSON markers are exchanged with releases up to 1.2, which write no checksum and parse the whole file", () => {
+  assert.deepEqual(format.parse('{"step":1}\n'), { step: 1 });
+  assert.deepEqual(JSON.parse(format.format({ step: 1 })), { step: 1 });
 });

@@ -1,4 +1,5 @@
 // Marker files record what a data directory is in the middle of. docs/storage.md lists them in the order of a start.
+import { crc32c } from "./crc32c.ts";
 import { isMissingFile, isUnreadable } from "./disk-errors.ts";
 import type { Disk } from "./ports.ts";
 import { writeFile } from "./write-file.ts";
@@ -27,14 +28,27 @@ export interface MarkerFormat<Content> {
   format(content: Content): string;
 }
 
-/** One line of JSON. */
+/**
+ * The CRC-32C of a line in binary, with a space for 0 and a tab for 1. Releases up to 1.2 skip this as white space.
+ * They would reject an additional field, or copy its old value to their next version of the file.
+ */
+function checksumOf(line: string): string {
+  return crc32c(0, Buffer.from(line)).toString(2).padStart(32, "0").replaceAll("0", " ").replaceAll("1", "\t");
+}
+
+/** One line of JSON, and one with its checksum. Files of releases up to 1.2 have no checksum. */
 export function jsonMarker<Content extends object>(isValid: (found: Content) => boolean): MarkerFormat<Content> {
   return {
     parse(text) {
+      const [, line, checksum] = /^(.*)\n([ \t]{32})\n$/s.exec(text) ?? [];
+      if (line !== undefined && checksum !== checksumOf(line)) return undefined;
       const found = JSON.parse(text) as Content;
       return isValid(found) ? found : undefined;
     },
-    format: (content) => `${JSON.stringify(content)}\n`,
+    format(content) {
+      const line = JSON.stringify(content);
+      return `${line}\n${checksumOf(line)}\n`;
+    },
   };
 }
 
