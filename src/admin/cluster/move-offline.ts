@@ -8,7 +8,15 @@ import { join } from "node:path";
 import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
 import { type ClusterMember, errorMessage } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { actAs, isRoot, type MovedPeers, movedPeersMarker } from "../../platform/host/index.ts";
+import {
+  actAs,
+  isOccupied,
+  isReplacementUnfinished,
+  isRoot,
+  type MovedPeers,
+  movedPeersMarker,
+  readRecordedMembers,
+} from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
@@ -84,11 +92,22 @@ async function recordedMembers(settings: Settings, hosts: readonly Host[]): Prom
       } catch (error) {
         // The member may be starting: retry.
         if (error instanceof DataInUseError) throw error;
+        const ofLastRun = await membersOfLastRun(settings.dataDir);
+        if (ofLastRun !== undefined) return ofLastRun;
         const text = `cannot read the members of the cluster: ${errorMessage(error)}`;
         throw new AdminError(text, { cause: error });
       }
     },
   });
+}
+
+/**
+ * For a member whose backend is lost or damaged, and which cannot repair it until it knows where the others are.
+ * Undefined if the member itself is gone or is being replaced, as the peers file outlives it.
+ */
+async function membersOfLastRun(dataDir: string): Promise<readonly ClusterMember[] | undefined> {
+  if (!(await isOccupied(join(dataDir, "member"))) || (await isReplacementUnfinished(dataDir))) return undefined;
+  return readRecordedMembers(dataDir);
 }
 
 /** One file for each member in the list. @throws {AdminError} if the list is invalid */

@@ -38,3 +38,9 @@ test("no two members can be at one address", () => {
   assert.throws(() => moves("12"), /two members would be at http:\/\/10.0.0.2:2380/);
   assert.throws(() => moves("71"), /there is no member m7: the members are m1, m2/);
 });
+
+test("a member whose client URLs are unknown cannot move, but the others can", () => {
+  const known = [{ ...members[0]!, clientUrls: [] }, members[1]!];
+  assert.throws(() => buildMoves(known, [{ name: "m1", address: "10.0.0.6" }]), /the client URLs of m1 are unknown/);
+  assert.equal(namesOf(buildMoves(known, [{ name: "m2", address: "10.0.0.6" }])), "m2");
+});

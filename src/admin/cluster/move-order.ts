@@ -21,6 +21,11 @@ export function buildMoves<MemberReport extends ClusterMember>(
 ): readonly Move<MemberReport>[] {
   const moves = hosts.map(({ address, name }) => {
     const member = members.find((one) => one.name === name);
+    if (member?.clientUrls.length === 0) {
+      throw invalidArgument(
+        `the client URLs of ${name} are unknown: it has never started, or this machine's member list is outdated`,
+      );
+    }
     if (member !== undefined) {
       const file = movedFile(member, address);
       const isSecure = member.clientUrls[0]!.startsWith("https:");

@@ -2,9 +2,10 @@
 // has lost its store.
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { readRecordedMembers } from "../../../src/platform/host/index.ts";
 import { spareLoopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { Load } from "../../support/cluster/load.ts";
@@ -32,9 +33,12 @@ test("members swap addresses while all are down, interrupted after every change"
   await fill(members[0]!, { puts: 300, prefix: "key ", value: "x".repeat(1_000) });
   const load = await Load.start(machines);
   await load.goesOn();
+  const dataDir = join(members[2]!.dataDir, "data");
+  const isRecorded = async () => (await readRecordedMembers(dataDir))?.every(({ clientUrls }) => clientUrls.length > 0);
+  await eventually("the peers file of m3 has all client URLs", isRecorded);
   await Promise.all(members.map((member) => member.kill()));
   // Its WAL cannot be replayed, so only the others have what it needs.
-  await rm(join(members[2]!.dataDir, "data/member/store"), { recursive: true });
+  await rm(join(dataDir, "member/store"), { recursive: true });
 
   const [first, second, third] = machines.hosts as [string, string, string];
   const addresses = [second, third, first];
@@ -61,10 +65,14 @@ test("members swap addresses while all are down, interrupted after every change"
     assert.match(stderr, text);
     assert.notEqual(exit, 0);
   }
-  const settings = readFileSync(machines.fileOf("m1"), "utf8");
-  const dryRun = await new Operator(t, { ETCDCTL_DRY_RUN: "true" }).run(...moveOn("m1"));
+  // No member runs, so the command on m3 has only the peers file. That file alone is not a member to move.
+  const settings = readFileSync(machines.fileOf("m3"), "utf8");
+  await rename(join(dataDir, "member"), join(dataDir, "aside"));
+  assert.match((await operator.run(...moveOn("m3"))).stderr, /cannot read the members .* has no member/);
+  await rename(join(dataDir, "aside"), join(dataDir, "member"));
+  const dryRun = await new Operator(t, { ETCDCTL_DRY_RUN: "true" }).run(...moveOn("m3"));
   assert.equal(dryRun.exit, 0, dryRun.stderr);
-  assert.equal(readFileSync(machines.fileOf("m1"), "utf8"), settings, "ETCDCTL_DRY_RUN applies");
+  assert.equal(readFileSync(machines.fileOf("m3"), "utf8"), settings, "ETCDCTL_DRY_RUN applies");
   const moves = ["m1", "m3"].map((name) => operator.throughInterruptions(moveOn(name)));
   await Promise.all(
     members.map(async (member: ClusterMember, at) => {
