@@ -114,11 +114,16 @@ async function holdLeases(client: Client): Promise<void> {
 async function useLocks(client: Client): Promise<void> {
   const lock = await client.lock("turn");
   assert.equal(await client.tryLock("turn"), undefined);
-  await assert.rejects(client.lock("turn", { timeoutMs: 50 }), { code: "TIMEOUT", retry: "safe" });
   const stop = new AbortController();
   const waiting = client.lock("turn", { signal: stop.signal });
+  await eventually("the second caller is in the queue", async () => (await client.count({ prefix: "turn/" })) === 2);
   stop.abort(new Error("enough"));
   await assert.rejects(waiting, /^Error: enough$/);
+  // A call that times out during its LeaseGrant never learns the ID, so it cannot revoke the lease. With this TTL, the
+  // lease expires before the one in `expireKey`, and later scenarios do not list it.
+  for (const timeoutMs of [1, 50]) {
+    await assert.rejects(client.lock("turn", { timeoutMs, ttlSeconds: 1 }), { code: "TIMEOUT", retry: "safe" });
+  }
   const guarded = { if: [lock.isOwned], do: [op.put("guarded", "1")] };
   assert.ok((await client.transaction(guarded)).succeeded);
   const next = client.lock("turn", (_, { revision }) => revision);
