@@ -13,9 +13,12 @@ export function preparePackages(cache: string, scope: PackageScope): () => Promi
   return async () => {
     if (!(await prepared())) return false;
     if (scope === "smoke") return succeeds(script, flags);
-    // Sections wait most of the time, so two containers fit on two cores.
-    const second = startInBackground(script, [...flags, "--part", "2/2"], { niceness: 0 });
-    const first = await succeeds(script, [...flags, "--part", "1/2"]);
+    const part = (number: number): string[] => [...flags, "--part", `${number}/2`];
+    // Most sections mainly wait, so two containers fit on two cores. Ansible keeps both cores busy, so its parts take
+    // turns. Together, they would each take almost as long as the time limit of a section.
+    const second =
+      scope === "ansible" ? () => succeeds(script, part(2)) : startInBackground(script, part(2), { niceness: 0 });
+    const first = await succeeds(script, part(1));
     return (await second()) && first;
   };
 }
