@@ -6,6 +6,8 @@ import { dirname, isAbsolute, join } from "node:path";
 
 /** The maximum number of symbolic links in one path, as in Linux. */
 const linksMax = 40;
+/** Limits how long a user who replaces a name without pause can keep root busy. */
+const attemptsMax = 10;
 
 export interface PathEntry {
   /** Only the last component of this path can be a symbolic link. */
@@ -30,6 +32,21 @@ class UntrustedLinkError extends Error {
   }
 }
 
+/** A name changed between two system calls, so what was checked may not be what was read. */
+class ReplacedError extends Error {}
+
+/** An atomic update of a file or link looks the same as an attack, so the whole check starts again. */
+async function retryIfReplaced<T>(path: string, attempt: (path: string) => Promise<T>): Promise<T> {
+  for (let count = 0; count < attemptsMax; count++) {
+    try {
+      return await attempt(path);
+    } catch (error) {
+      if (!(error instanceof ReplacedError)) throw error;
+    }
+  }
+  throw new Error(`${path} was replaced each of the ${attemptsMax} times that it was read`);
+}
+
 export function isRoot(): boolean {
   return process.geteuid?.() === 0;
 }
@@ -38,7 +55,11 @@ export function isRoot(): boolean {
  * Resolves a path name by name, like the kernel.
  * @throws {UntrustedLinkError}
  */
-export async function resolveTrusted(path: string): Promise<ResolvedPath> {
+export function resolveTrusted(path: string): Promise<ResolvedPath> {
+  return retryIfReplaced(path, resolveOnce);
+}
+
+async function resolveOnce(path: string): Promise<ResolvedPath> {
   const entries: PathEntry[] = [];
   const absolute = isAbsolute(path) ? path : `${process.cwd()}/${path}`;
   const target = await walk(absolute, entries);
@@ -60,14 +81,14 @@ async function follow(link: PathEntry, entries: PathEntry[]): Promise<PathEntry 
   if (entries.filter(({ stats }) => stats.isSymbolicLink()).length > linksMax) {
     throw new Error(`ELOOP: too many levels of symbolic links at ${link.path}`);
   }
-  const text = await readlink(link.path);
-  // Detects a link that was swapped while it was being read. Even swapping it back shows, as a rename changes the
-  // ctime.
-  const again = await lstat(link.path);
-  if (again.ino !== link.stats.ino || again.ctimeMs !== link.stats.ctimeMs) {
-    throw new UntrustedLinkError(link);
-  }
+  const text = await readlink(link.path).catch((error: NodeJS.ErrnoException) => {
+    throw error.code === "ENOENT" || error.code === "EINVAL" ? new ReplacedError() : error;
+  });
   const target = await walk(isAbsolute(text) ? text : `${dirname(link.path)}/${text}`, entries);
+  // Detects a link that was swapped while it was being followed. Even swapping it back shows, as a rename changes the
+  // ctime.
+  const again = await findEntry(link.path);
+  if (again?.stats.ino !== link.stats.ino || again.stats.ctimeMs !== link.stats.ctimeMs) throw new ReplacedError();
   const { uid } = link.stats;
   if (isOperator(uid) || target?.stats.uid === uid) return target;
   throw new UntrustedLinkError(link);
@@ -91,16 +112,19 @@ async function findEntry(path: string): Promise<PathEntry | undefined> {
  * replaces a name meanwhile.
  * @throws {UntrustedLinkError} or the system's error
  */
-export async function openTrusted(path: string): Promise<FileHandle> {
-  if (!isRoot()) return open(path, "r");
-  const { entries, target } = await resolveTrusted(path);
+export function openTrusted(path: string): Promise<FileHandle> {
+  return isRoot() ? retryIfReplaced(path, openOnce) : open(path, "r");
+}
+
+async function openOnce(path: string): Promise<FileHandle> {
+  const { entries, target } = await resolveOnce(path);
   const handle = await open(path, "r");
   try {
     if (entries.every(isFixedByRoot)) return handle;
     // The kernel reports the resolved path of the file that was really opened. Without /proc, the check is skipped.
     const name = await readlink(descriptorPath(handle)).catch(() => target?.path);
     if (name === target?.path) return handle;
-    throw new Error(`${path} was replaced while it was being opened`);
+    throw new ReplacedError();
   } catch (error) {
     await handle.close();
     throw error;
