@@ -13,8 +13,13 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 
 const clients = 5_000;
-/** A rejected client retries. */
+/** A client connects again if it was rejected, or if the member has closed its idle connection after a minute. */
 const retryMs = 200;
+/**
+ * All clients share one thread, which needs about 10 s for one step of 5,000 handshakes. That is the member's timeout,
+ * so clients that all retried at once could miss it every time. A retry waits until fewer attempts are unfinished.
+ */
+const retriesAtOnce = 200;
 /** Nothing should take more than 10 ms; a busy machine inflates CPU time, too. */
 const holdMsMax = 25;
 const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
@@ -24,6 +29,8 @@ class Crowd {
   readonly #address: { readonly host: string; readonly port: number };
   readonly #secureContext: ReturnType<typeof createSecureContext>;
   readonly #served = new Set<TLSSocket>();
+  readonly #unfinished = new Set<TLSSocket>();
+  #retriesDue = 0;
   #isOver = false;
 
   constructor(t: TestContext, endpoint: string, { caFile, cert, key }: ClientTls) {
@@ -33,7 +40,7 @@ class Crowd {
     this.#secureContext = createSecureContext({ ca, cert: certificate, key: privateKey });
     t.after(() => {
       this.#isOver = true;
-      for (const socket of this.#served) socket.destroy();
+      for (const socket of [...this.#served, ...this.#unfinished]) socket.destroy();
     });
   }
 
@@ -54,16 +61,26 @@ class Crowd {
       ALPNProtocols: ["http/1.1"],
     });
     socket.write("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    let isServed = false;
-    socket.on("data", () => {
-      isServed = true;
-      this.#served.add(socket);
+    this.#unfinished.add(socket);
+    socket.once("data", (response: Buffer) => {
+      if (response.toString().startsWith("HTTP/1.1 200 ")) this.#served.add(socket);
+      this.#unfinished.delete(socket);
+      this.#retry();
     });
     socket.on("error", () => undefined);
     socket.on("close", () => {
       this.#served.delete(socket);
-      if (!isServed && !this.#isOver) setTimeout(() => this.#connect(), retryMs);
+      this.#unfinished.delete(socket);
+      setTimeout(() => {
+        this.#retriesDue++;
+        this.#retry();
+      }, retryMs);
     });
+  }
+
+  #retry(): void {
+    if (this.#isOver) return;
+    for (; this.#retriesDue > 0 && this.#unfinished.size < retriesAtOnce; this.#retriesDue--) this.#connect();
   }
 }
 
