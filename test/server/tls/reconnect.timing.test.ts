@@ -20,12 +20,15 @@ const retryMs = 200;
  * so clients that all retried at once could miss it every time. A retry waits until fewer attempts are unfinished.
  */
 const retriesAtOnce = 200;
+/** A served connection that ends sooner was dropped. This is half the idle timeout, as clients read responses late. */
+const keptMsMin = 30_000;
 /** Nothing should take more than 10 ms; a busy machine inflates CPU time, too. */
 const holdMsMax = 25;
 const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
 
 /** Clients that keep one connection each, over which the member has responded. */
 class Crowd {
+  droppedCount = 0;
   readonly #address: { readonly host: string; readonly port: number };
   readonly #secureContext: ReturnType<typeof createSecureContext>;
   readonly #served = new Set<TLSSocket>();
@@ -62,14 +65,16 @@ class Crowd {
     });
     socket.write("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n");
     this.#unfinished.add(socket);
+    let respondedAtMs = 0;
     socket.once("data", (response: Buffer) => {
+      respondedAtMs = performance.now();
       if (response.toString().startsWith("HTTP/1.1 200 ")) this.#served.add(socket);
       this.#unfinished.delete(socket);
       this.#retry();
     });
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      this.#served.delete(socket);
+      if (this.#served.delete(socket) && performance.now() - respondedAtMs < keptMsMin) this.droppedCount++;
       this.#unfinished.delete(socket);
       setTimeout(() => {
         this.#retriesDue++;
@@ -102,6 +107,7 @@ test("5,000 clients come back at once after a restart", async (t) => {
     crowd.come();
     const all = { withinMs: 180_000 };
     await eventually("all clients are served", async () => crowd.size === clients, all);
+    assert.equal(crowd.droppedCount, 0, "the member keeps the connections of served clients");
     const heldMs = (await member!.request("worst hold")) as number;
     t.diagnostic(`longest hold of the event loop: ${heldMs.toFixed(1)} ms`);
     assert.ok(heldMs < holdMsMax, `the event loop was held for ${heldMs} ms`);
