@@ -81,8 +81,11 @@ async function largeValues(cluster: Cluster): Promise<void> {
   for (const other of others) assert.ok(other === held, "all members hold the same large value");
 }
 
-/** Granted and renewed through each member; one expires, the others stay, and all members report the same. */
-export async function leasesThroughEveryMember(cluster: Cluster): Promise<void> {
+/**
+ * Granted and renewed through each member; one expires, the others stay, and all members report the same.
+ * @param applyFirst - A member that must apply each grant before the renewals. A linearizable read waits for that.
+ */
+export async function leasesThroughEveryMember(cluster: Cluster, applyFirst?: ClusterMember): Promise<void> {
   // On a busy machine the lease can expire before the put.
   const expiring = await eventually("a key is attached to a short lease", async () => {
     const lease = await grant(cluster.members[0]!, shortTtlSeconds);
@@ -93,6 +96,7 @@ export async function leasesThroughEveryMember(cluster: Cluster): Promise<void> 
     const lease = await grant(member, longTtlSeconds);
     const key = `lease/${member.name}`;
     await put(member, [key, "x"], { lease });
+    if (applyFirst !== undefined) await get(applyFirst, key);
     for (const other of cluster.members) {
       assert.equal(await keepAlive(other, lease), longTtlSeconds, `renewed on ${other.name}`);
       const { ttl, ...facts } = await leaseFacts(other, lease);

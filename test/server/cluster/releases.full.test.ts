@@ -11,6 +11,12 @@ import { leasesThroughEveryMember, writesThroughEveryMember } from "./mixed-scen
 
 type Kind = "earlier" | "appliance" | "upstream";
 
+/**
+ * As the leader, these releases respond to a renewal with TTL 0 until they have applied the lease's grant. A follower
+ * acknowledges the grant earlier if the leader's WAL write is slow.
+ */
+const releasesMissingNewLeases: readonly string[] = ["64ca7fa", "fc7e11d0"];
+
 async function inTurn(t: TestContext, release: (typeof releases)[number], kinds: readonly Kind[]) {
   if (requireUpstream(t, "etcd") === undefined) return;
   const earlier = await buildRelease(release.commit);
@@ -19,10 +25,11 @@ async function inTurn(t: TestContext, release: (typeof releases)[number], kinds:
   );
   const minors = kinds.includes("upstream") ? [release.minor, upstreamMinor()] : [release.minor];
   await Cluster.with({ members }, async (cluster) => {
-    for (const member of cluster.members) {
+    for (const [place, member] of cluster.members.entries()) {
       await cluster.moveLeader(member);
       await writesThroughEveryMember(cluster);
-      await leasesThroughEveryMember(cluster);
+      const missesNewLeases = kinds[place] === "earlier" && releasesMissingNewLeases.includes(release.commit);
+      await leasesThroughEveryMember(cluster, missesNewLeases ? member : undefined);
     }
     await waitForClusterVersion(cluster, `3.${Math.min(...minors)}.0`);
     for (const member of [...cluster.members]) {
