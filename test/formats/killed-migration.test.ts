@@ -7,15 +7,11 @@ import { test } from "node:test";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { byTier, testSeed } from "../../src/platform/base/testing/test-run.ts";
 import { writeTree } from "../store/crash-states/file-system/write-tree.ts";
-import {
-  compileRecorder,
-  hasCompiler,
-  killRecorded,
-  RecordedDirectory,
-} from "../store/crash-states/recorder/recorder.ts";
+import { compileRecorder, killRecorded, RecordedDirectory } from "../store/crash-states/recorder/recorder.ts";
 import type { FileOperation } from "../store/crash-states/recorder/trace.ts";
 import { Replay } from "../store/crash-states/replay.ts";
 import { MemberProcess } from "../store/durability/member-process.ts";
+import { hasCompiler } from "../support/preload-library.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { type Contents, contentsOf, endings } from "./contents.ts";
 import { isRelease, migratedArchives, unpack } from "./samples.ts";

@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { shellQuote } from "../../src/platform/base/shell-quote.ts";
 import { runCommand } from "../support/command.ts";
 import { ownCommand } from "../support/own-command.ts";
+import { compileLibrary, hasCompiler } from "../support/preload-library.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
@@ -16,6 +17,7 @@ const kernel = "/usr/bin/linux.uml";
 test("a member with 256 MiB survives 500 watchers that do not read, and serves one that does", async (t) => {
   if (process.arch !== "x64") return t.skip("user-mode Linux needs x64");
   if (!existsSync(kernel)) return skipOutsideCi(t, "user-mode-linux is not installed");
+  if (!hasCompiler()) return skipOutsideCi(t, "cc is not installed");
   const directory = await temporaryDirectory(t);
   const guest = [process.execPath, join(import.meta.dirname, "cgroup-v2-guest.ts")];
   // The guest has its own timeout, because killing the kernel would leave its helper processes behind.
@@ -31,7 +33,8 @@ sleep 60
   await writeFile(join(directory, "init"), script, { mode: 0o755 });
   const boot = ["mem=2G", "rootfstype=hostfs", "ro", "quiet", "con=null", "con0=null,fd:1"];
   const args = [...boot, `uml_dir=${directory}`, `init=${directory}/init`];
-  const { stdout, stderr } = await runCommand(kernel, args, { env: { TMPDIR: directory }, timeoutMs: 500_000 });
+  const env = { TMPDIR: directory, LD_PRELOAD: compileLibrary(join(import.meta.dirname, "pad-xstate.c"), directory) };
+  const { stdout, stderr } = await runCommand(kernel, args, { env, timeoutMs: 500_000 });
   const result = /survived.*/.exec(stdout);
   assert.ok(result, `${stdout}\n${stderr}`);
   t.diagnostic(result[0]);

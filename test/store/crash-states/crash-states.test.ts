@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
+import { hasCompiler } from "../../support/preload-library.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { type Harness, openHarness } from "./harness.ts";
-import { hasCompiler } from "./recorder/recorder.ts";
 import { runWorkloads } from "./run-workloads.ts";
 import type { Workload } from "./workload.ts";
 import { workloads } from "./workloads/index.ts";

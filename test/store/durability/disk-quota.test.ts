@@ -1,19 +1,19 @@
 // Node has no name for EDQUOT, so the error is injected below it.
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "../../support/cluster/eventually.ts";
+import { compileLibrary, hasCompiler } from "../../support/preload-library.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { MemberProcess } from "./member-process.ts";
 
-const skip = process.env.CI === undefined && spawnSync("cc", ["--version"]).status !== 0 && "cc is not installed";
+const skip = process.env.CI === undefined && !hasCompiler() && "cc is not installed";
 
 test("a member whose disk quota is exceeded rejects writes, and resumes when it is raised", { skip }, async (t) => {
   const directory = await temporaryDirectory(t);
-  const [library, flag] = [join(directory, "quota.so"), join(directory, "exceeded")];
-  execFileSync("cc", ["-shared", "-fPIC", "-o", library, join(import.meta.dirname, "exceeded-quota.c"), "-ldl"]);
+  const library = compileLibrary(join(import.meta.dirname, "exceeded-quota.c"), directory);
+  const flag = join(directory, "exceeded");
   const env = { LD_PRELOAD: library, QUOTA_FLAG: flag, UV_USE_IO_URING: "0" };
   const member = await MemberProcess.spawn(join(directory, "data"), [], env);
   const call = async (method: string, key: string): Promise<string> => {

@@ -5,13 +5,14 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../../src/platform/base/testing/seeded-random.ts";
 import { nextOutput } from "../../../support/child-process.ts";
+import { hasCompiler } from "../../../support/preload-library.ts";
 import { skipOutsideCi } from "../../../support/skip.ts";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import { differences } from "../file-system/differences.ts";
 import { outcomeOf } from "../file-system/outcomes.ts";
 import { RecordedFiles, type Tree } from "../file-system/recorded-files.ts";
 import { writeTree } from "../file-system/write-tree.ts";
-import { compileRecorder, hasCompiler, killRecorded, RecordedDirectory } from "./recorder.ts";
+import { compileRecorder, killRecorded, RecordedDirectory } from "./recorder.ts";
 
 /** Every file operation that the project's programs use, including LevelDB's. */
 const program = `

@@ -1,8 +1,9 @@
 // Runs programs with record-files.c preloaded.
-import { type ChildProcess, spawnSync } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { cpSync, mkdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { compileLibrary } from "../../../support/preload-library.ts";
 import { operationsToCreate } from "./adopted-files.ts";
 import { type FileOperation, readTrace } from "./trace.ts";
 
@@ -11,17 +12,9 @@ const killBetweenChanges = 64;
 
 const source = fileURLToPath(new URL("record-files.c", import.meta.url));
 
-export function hasCompiler(): boolean {
-  return process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0;
-}
-
 /** @throws {Error} With the compiler's message */
 export function compileRecorder(directory: string): string {
-  const library = join(directory, "record-files.so");
-  const flags = ["-O1", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC"];
-  const { status, stderr } = spawnSync("cc", [...flags, "-o", library, source, "-ldl"], { encoding: "utf8" });
-  if (status !== 0) throw new Error(`Cannot compile ${source}:\n${stderr}`);
-  return library;
+  return compileLibrary(source, directory);
 }
 
 /** Kills a recorded program with a complete recording; SIGKILL could come before the last change is recorded. */
