@@ -4,6 +4,7 @@ import type { Backend, Bucket } from "./backend.ts";
 import { storedKey } from "./batch.ts";
 import { isDamage } from "./damage.ts";
 import { encodePut } from "./testing/history-records.ts";
+import { LevelReads } from "./testing/level-reads.ts";
 import { createMemoryDisk } from "./testing/memory-backend.ts";
 import { flipBit, listSegmentFiles } from "./testing/store-files.ts";
 
@@ -70,6 +71,36 @@ for (const [what, change] of Object.entries(bucketDamage)) {
     assert.equal(await backend.get("auth", bytes("a")), undefined, "other buckets can be read");
   });
 }
+
+test("a wrong sum is damage from its first read on, although every file is intact", async () => {
+  const stores = await createChanged(revert(nameOf("a")));
+  const backend = await stores.open();
+  assert.equal(backend.damage, undefined);
+  await assert.rejects(listLeases(await backend.snapshot()));
+  assert.match(String(backend.damage), /Bucket lease is damaged/);
+  await backend.recheck(stores.files);
+  assert.match(String(backend.damage), /Bucket lease is damaged/);
+});
+
+test("a bucket that is only interrupted, or verifies at its next read, is not damaged", async (t) => {
+  const stores = await createChanged(() => undefined);
+  const backend = await stores.open();
+  const failReads = (error: Error) =>
+    t.mock.method(LevelReads.prototype, "iterate", () => ({
+      nextv: () => Promise.reject(error),
+      close: async () => {},
+    }));
+  const interrupted = failReads(new Error("the database is being reopened"));
+  await assert.rejects(listLeases(backend), { code: "read" });
+  assert.equal(backend.damage, undefined);
+  interrupted.mock.restore();
+  const corrupt = failReads(Object.assign(new Error("bad block"), { code: "LEVEL_CORRUPTION" }));
+  await assert.rejects(listLeases(backend), isDamage);
+  assert.notEqual(backend.damage, undefined);
+  corrupt.mock.restore();
+  await backend.recheck(stores.files);
+  assert.equal(backend.damage, undefined);
+});
 
 const startDamage: Readonly<Record<string, (pairs: Pairs, earlier: Pairs) => unknown>> = {
   "a stale log position": revert(nameOf("consistent_index", "meta")),

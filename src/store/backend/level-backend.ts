@@ -1,14 +1,15 @@
 import { assert, type Clock, type ReadOnlyDisk, SerialQueue } from "../../platform/base/index.ts";
-import type {
-  Backend,
-  BackendCheckpoint,
-  BackendSnapshot,
-  BackendSuccessor,
-  Bucket,
-  BucketEntry,
-  ConsistentIndex,
-  FilesSink,
-  LateValue,
+import {
+  type Backend,
+  type BackendCheckpoint,
+  type BackendSnapshot,
+  type BackendSuccessor,
+  type Bucket,
+  type BucketEntry,
+  type ConsistentIndex,
+  type FilesSink,
+  type LateValue,
+  storedBuckets,
 } from "./backend.ts";
 import { BackendError } from "./backend-error.ts";
 import { Batch, bucketBounds, LateChange, overlay, type PendingChange, storedKey } from "./batch.ts";
@@ -167,6 +168,7 @@ export class LevelBackend implements Backend {
     return mergedIterator(iterator, changes, (cause) => {
       // After a replacement the database is closed while readers may still use it.
       if (this.#state.kind === "superseded") return supersededError();
+      if (isDamage(cause)) this.history.verdicts.add(`bucket ${bucket}`, cause as Error);
       return cause instanceof BackendError
         ? cause
         : new BackendError("read", `Cannot read bucket ${bucket}`, { cause });
@@ -207,7 +209,7 @@ export class LevelBackend implements Backend {
 
   snapshot(atMoment: () => void = () => undefined): Promise<BackendSnapshot> {
     return this.#withView(atMoment, async (view) => {
-      const level = this.#upkeep.snapshot();
+      const level = this.#upkeep.snapshot(storedBuckets.map(bucketBounds));
       const verify = this.#checksums.verifier();
       return {
         consistentIndex: this.#recordedIndex,
@@ -362,11 +364,17 @@ export class LevelBackend implements Backend {
   async recheck(disk: ReadOnlyDisk): Promise<void> {
     const { history } = this;
     if (!history.verdicts.isSuspect) return;
+    const checks = history.listChecks(disk).set(levelPart, () => this.#verifyLevel(disk));
+    for (const bucket of storedBuckets) checks.set(`bucket ${bucket}`, () => this.#verifyBucket(bucket));
     try {
-      await history.verdicts.recheck(history.listChecks(disk).set(levelPart, () => this.#verifyLevel(disk)));
+      await history.verdicts.recheck(checks);
     } catch (error) {
       if (this.#state.kind === "open") throw error;
     }
+  }
+
+  async #verifyBucket(bucket: Bucket): Promise<void> {
+    for await (const _ of this.entries(bucket));
   }
 
   async #verifyLevel(disk: ReadOnlyDisk): Promise<void> {

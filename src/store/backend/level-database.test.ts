@@ -103,7 +103,7 @@ test("a large batch that was being built when the database was reopened is built
 
 test("reopening a database waits only for the key-values that a snapshot is reading", async (t) => {
   const database = await openDatabase(t);
-  const snapshot = database.snapshot();
+  const snapshot = database.snapshot([all]);
   const walk = snapshot.iterate(all);
   assert.equal((await walk.nextv(1)).length, 1);
   const recovered = database.recover(1_000);
@@ -127,7 +127,7 @@ test("reopening a database waits only for the key-values that a snapshot is read
 
 test("a snapshot that nobody reads does not delay reopening, and fails instead of ending early", async (t) => {
   const database = await openDatabase(t);
-  const snapshot = database.snapshot();
+  const snapshot = database.snapshot([all]);
   const iterator = snapshot.iterate(all);
   assert.equal((await iterator.nextv(1)).length, 1);
   assert.equal(await database.recover(0), true);

@@ -3,13 +3,11 @@ import { join } from "node:path";
 import type { Level } from "level";
 import { type Clock, type Disk, isDiskFull } from "../../platform/base/index.ts";
 import { copyDatabase } from "./copy-database.ts";
+import { openIterator, openSnapshot, withBriefSnapshot } from "./level-iterators.ts";
 import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "./level-port.ts";
 import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
 import { flushLogs } from "./recovery/flush-logs.ts";
 
-/** Maximum memory for the key-values that an iteration reads ahead. */
-const readAheadBytesMax = 1 << 20;
-const iteratorOptions = { fillCache: false, highWaterMarkBytes: readAheadBytesMax };
 /** Disk space needed to open a database besides its tables: a manifest, a log. */
 const openingBytes = 1 << 20;
 
@@ -90,7 +88,8 @@ export class LevelDatabase implements LevelPort {
   async last(bounds: StoredBounds): Promise<readonly [Buffer, Buffer] | undefined> {
     if (this.#reopening !== undefined) await this.#reopening.promise;
     const options = { ...bounds, reverse: true, limit: 1, fillCache: false };
-    return (await this.#database.iterator(options).all())[0];
+    const iterator = withBriefSnapshot(this.#database, (snapshot) => this.#database.iterator({ ...options, snapshot }));
+    return (await iterator.all())[0];
   }
 
   /**
@@ -98,18 +97,17 @@ export class LevelDatabase implements LevelPort {
    * key-values.
    */
   iterate(bounds: StoredBounds): LevelIterator {
-    const open = () => this.#database.iterator({ ...bounds, ...iteratorOptions });
+    const open = () => openIterator(this.#database, bounds);
     const waiting = this.#reopening?.promise;
     if (waiting === undefined) return this.#trackIterator(open());
     const late = waiting.then(() => this.#trackIterator(open()));
     return { nextv: async (count) => (await late).nextv(count), close: async () => (await late).close() };
   }
 
-  snapshot(): LevelSnapshot {
-    const snapshot = this.#database.snapshot();
+  snapshot(ranges: readonly StoredBounds[]): LevelSnapshot {
+    const snapshot = openSnapshot(this.#database, ranges);
     return {
-      iterate: (bounds) =>
-        this.#interruptibleIterator(this.#database.iterator({ ...bounds, ...iteratorOptions, snapshot })),
+      iterate: (bounds) => this.#interruptibleIterator(snapshot.iterate(bounds)),
       close: () => snapshot.close(),
     };
   }
@@ -138,7 +136,7 @@ export class LevelDatabase implements LevelPort {
 
   async clear(bounds: StoredBounds): Promise<void> {
     if (this.#reopening !== undefined) await this.#reopening.promise;
-    return this.#database.clear({ ...bounds });
+    return withBriefSnapshot(this.#database, (snapshot) => this.#database.clear({ ...bounds, snapshot }));
   }
 
   async compact({ gte, lt }: StoredBounds): Promise<void> {

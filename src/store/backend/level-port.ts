@@ -13,6 +13,7 @@ export interface StoredBounds {
 
 /** A point-in-time view of the key-values. */
 export interface LevelSnapshot {
+  /** `bounds` must be one of the snapshot's ranges. */
   iterate(bounds: StoredBounds): LevelIterator;
   close(): Promise<void>;
 }
@@ -27,6 +28,7 @@ export interface LevelIterator {
  * The operations that the backend needs of a LevelDB; `level`, `memory-level` and the crash-testing one provide them.
  */
 export interface LevelPort {
+  /** No batch may be written during `get` or `getMany`, because they hold a snapshot (decision 0046). */
   get(key: Buffer): Promise<Buffer | undefined>;
   getMany(keys: Buffer[]): Promise<(Buffer | undefined)[]>;
   /**
@@ -39,7 +41,7 @@ export interface LevelPort {
   /** Sees the key-values as they are at the time of this call. */
   iterate(bounds: StoredBounds): LevelIterator;
   /** Includes every batch that has resolved. Reading it fails once the database has been reopened. */
-  snapshot(): LevelSnapshot;
+  snapshot(ranges: readonly StoredBounds[]): LevelSnapshot;
   /** Deletes everything within the bounds; not atomic. */
   clear(bounds: StoredBounds): Promise<void>;
   /**

@@ -33,8 +33,8 @@ export class LevelUpkeep {
     this.#deps = deps;
   }
 
-  snapshot(): LevelSnapshot {
-    const snapshot = this.#deps.level.snapshot();
+  snapshot(ranges: readonly StoredBounds[]): LevelSnapshot {
+    const snapshot = this.#deps.level.snapshot(ranges);
     this.#users.add(snapshot);
     return {
       iterate: (bounds) => snapshot.iterate(bounds),

@@ -8,6 +8,7 @@ import { isDatabase, LevelDatabase } from "./level-database.ts";
 import type { LevelEngine } from "./level-port.ts";
 import { openBackend } from "./open-backend.ts";
 import { flushLogs } from "./recovery/flush-logs.ts";
+import { listBoundaryKeys, rewriteSplitKeys } from "./recovery/split-keys.ts";
 import { verifyOpenDatabase, verifyTables } from "./recovery/verify-tables.ts";
 
 interface LevelOptions extends Pick<DatabasesOptions, "segmentBytes" | "onMigration"> {
@@ -53,7 +54,7 @@ export async function openLevelBackend(options: LevelOptions): Promise<Backend> 
   }
 }
 
-function levelEngine(options: LevelOptions): LevelEngine {
+export function levelEngine(options: LevelOptions): LevelEngine {
   const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" };
   const tuning = {
     writeBufferSize: options.writeBufferBytes ?? 2 << 20,
@@ -66,10 +67,16 @@ function levelEngine(options: LevelOptions): LevelEngine {
       await rejectLocked(path);
       await verifyTables(options.disk, path);
       await flushLogs(options.disk, path);
+      const boundaryKeys = await listBoundaryKeys(options.disk, path);
       const database = new Level<Buffer, Buffer>(path, encodings);
       assert(isDatabase(database), "level on Node.js is LevelDB");
       await database.open({ ...tuning, createIfMissing: create });
-      return new LevelDatabase(database, { path, tuning, disk: options.disk, clock: options.clock });
+      const level = new LevelDatabase(database, { path, tuning, disk: options.disk, clock: options.clock });
+      await rewriteSplitKeys(level, boundaryKeys).catch(async (error: unknown) => {
+        await level.close();
+        throw error;
+      });
+      return level;
     },
     rotationBytes: tuning.writeBufferSize,
     verify: verifyOpenDatabase,

@@ -25,7 +25,9 @@ export interface Manifest extends RecordFileEnd {
 }
 
 interface ListedTable {
+  readonly level: number;
   readonly firstKey: string;
+  readonly lastKey: string;
   /** Its field in the edit, with one character per byte. */
   readonly field: string;
 }
@@ -110,10 +112,10 @@ function readEdit(edit: Buffer): Edit | undefined {
         removed.push(fields.next());
         break;
       case newFileTag: {
-        const [, table] = [fields.next(), fields.next(), fields.next()];
+        const [level, table] = [fields.next(), fields.next(), fields.next()];
         const firstKey = fields.nextText().slice(0, -keySuffixBytes);
-        fields.skipText();
-        added.push([table, { firstKey, field: edit.toString("latin1", start, fields.at) }]);
+        const lastKey = fields.nextText().slice(0, -keySuffixBytes);
+        added.push([table, { level, firstKey, lastKey, field: edit.toString("latin1", start, fields.at) }]);
         break;
       }
       default:
