@@ -94,6 +94,12 @@ export class RaftNode {
     return this.#core.log.committed > this.#core.log.durable;
   }
 
+  /** Whether this member leads, and knows that the given one has stored every committed entry. */
+  hasCommittedEntries(id: bigint): boolean {
+    const { role, log } = this.#core;
+    return role.kind === "leader" && (role.progress.get(id)?.match ?? 0) >= log.committed;
+  }
+
   /** The data size of the entries that are not on this member's disk yet. The cost is linear in their number. */
   get unwrittenBytes(): number {
     return this.#core.log.unstable().reduce((sum, { data }) => sum + data.length, 0);

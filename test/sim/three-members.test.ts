@@ -59,7 +59,7 @@ scenario("a leader that stalls again and again hands over", async ({ world, lead
   assert.notEqual(leader().name, first.name);
 });
 
-scenario("transfers are 30 s apart, whichever member stalls", async ({ world, leader }) => {
+scenario("transfers are 30 s apart, whichever member is paused", async ({ world, leader }) => {
   const changes: boolean[] = [];
   for (let n = 0; n < 4; n++) {
     const before = leader();

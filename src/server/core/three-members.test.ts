@@ -151,9 +151,7 @@ test("a leader whose disk stalls transfers leadership before an election timeout
   const cluster = await Cluster.start(t);
   const { leader: slow, clock } = cluster;
   const { term } = slow.raft;
-  const stall = Promise.withResolvers<undefined>();
-  const disk = cluster.disks[cluster.members.indexOf(slow)]!;
-  disk.configure({ onOperation: () => stall.promise });
+  const resume = hangDisk(cluster, slow);
   const write = cluster.put(slow, "key", "value");
   const startMs = clock.monotonicMs();
   while (cluster.members.every(({ raft }) => !raft.isLeader || raft.term === term)) {
@@ -162,13 +160,56 @@ test("a leader whose disk stalls transfers leadership before an election timeout
   assert.ok(clock.monotonicMs() - startMs < options.electionTimeoutMs, "nobody had to time out");
   assert.match(slow.status.slowness ?? "", /a WAL write has been pending for \d+ ms/);
   await cluster.put(cluster.leader, "meanwhile", "1");
-  stall.resolve(undefined);
+  resume();
   await write;
   await clock.advance(recoveryMs + 1_000);
   assert.equal(slow.status.slowness, undefined);
   await cluster.passTimeUntil(cluster.leader.moveLeader(slow.id));
   assert.equal(cluster.leader, slow);
   assert.equal(await cluster.get(slow, "meanwhile"), "1");
+});
+
+/** Makes a member's disk hang until the returned function is called. */
+function hangDisk(cluster: Cluster, member: Cluster["leader"]): () => void {
+  const hang = Promise.withResolvers<undefined>();
+  cluster.disks[cluster.members.indexOf(member)]!.configure({ onOperation: () => hang.promise });
+  return () => hang.resolve(undefined);
+}
+
+test("each of several leaders in a row is replaced when its disk hangs, even one that has just stalled", async (t) => {
+  const cluster = await Cluster.start(t);
+  const { clock } = cluster;
+  const timesMs: number[] = [];
+  for (let n = 0; n < 6; n++) {
+    const { leader } = cluster;
+    const { term } = leader.raft;
+    const resume = hangDisk(cluster, leader);
+    const write = cluster.put(leader, "key", `${n}`);
+    const startMs = clock.monotonicMs();
+    while (cluster.members.every(({ raft }) => !raft.isLeader || raft.term === term)) await clock.advance(20);
+    timesMs.push(clock.monotonicMs() - startMs);
+    resume();
+    await cluster.passTimeUntil(write);
+    await clock.advance(500);
+  }
+  assert.ok(Math.max(...timesMs.slice(0, 2)) < options.electionTimeoutMs, `${timesMs}`);
+  assert.ok(Math.max(...timesMs) < 4 * options.electionTimeoutMs, `${timesMs}`);
+});
+
+test("a leader stays if all disks hang together, even if its own returns a little later", async (t) => {
+  const cluster = await Cluster.start(t);
+  const { leader, clock } = cluster;
+  const { term } = leader.raft;
+  const resume = hangDisk(cluster, leader);
+  const resumeOthers = cluster.members.filter((one) => one !== leader).map((one) => hangDisk(cluster, one));
+  const write = cluster.put(leader, "key", "value").catch(() => undefined);
+  for (let ms = 0; ms < 10_000; ms += 50) await clock.advance(50);
+  for (const resumeOther of resumeOthers) resumeOther();
+  for (let ms = 0; ms < 2_000; ms += 50) await clock.advance(50);
+  resume();
+  await cluster.passTimeUntil(write);
+  await clock.advance(2_000);
+  assert.deepEqual([cluster.leader.id, leader.raft.term], [leader.id, term]);
 });
 
 test("every member holds calls that require a leader during a transfer, but not while it is cut off", async (t) => {

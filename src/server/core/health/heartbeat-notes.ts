@@ -22,7 +22,7 @@ export interface DelayReport {
 }
 
 export class HeartbeatNotes {
-  /** No member transfers leadership for a stall before this time. */
+  /** No member transfers leadership for a blocked event loop before this time. */
   pausedUntilMs: MonotonicMs = 0;
   /** Counts this member's ticks, from 1. */
   tick = 1;

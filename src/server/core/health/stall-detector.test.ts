@@ -22,6 +22,7 @@ function patient() {
     electionTimeoutMs,
     isLeader: true,
     isOvertaken: true,
+    hasCommittedEntries: (_id: bigint): boolean => true,
     unwrittenBytes: 0,
     writingSinceMs: undefined as number | undefined,
     diskFault: undefined as string | undefined,
@@ -89,7 +90,7 @@ test("a write that takes half an election timeout makes the leader transfer lead
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
   assert.match(detector.fault ?? "", /a WAL write has been pending for 500 ms/);
-  await live(5_000);
+  await live(2_000);
   assert.deepEqual(handedTo, [2n]);
   assert.deepEqual(causes, ["disk"]);
   assert.deepEqual(events, ["member is too slow to lead", "slow leader is transferring leadership"]);
@@ -187,5 +188,48 @@ test("a full disk is no reason to transfer to a member whose disk is full too", 
   deps.diskFault = "no space left on device";
   deps.notes.findReport = () => ({ tick: 1, delayMs: detector.delayMs });
   await live(1_000);
+  assert.deepEqual(handedTo, []);
+});
+
+test("after another member's transfer, a blocked event loop waits for the pause, but a slow disk does not", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  deps.notes.pausedUntilMs = pauseMinMs;
+  await live(tickMs);
+  await clock.advance(electionTimeoutMs);
+  await live(2_000);
+  assert.deepEqual(handedTo.slice(), []);
+  deps.writingSinceMs = clock.monotonicMs();
+  await live(electionTimeoutMs / 2);
+  assert.deepEqual(handedTo, [2n]);
+});
+
+test("a leader whose disk has hung repeats a transfer that has failed", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  deps.writingSinceMs = clock.monotonicMs();
+  await live(3 * electionTimeoutMs);
+  assert.equal(handedTo.length, 1);
+  await live(electionTimeoutMs);
+  assert.equal(handedTo.length, 2);
+  await live(3 * electionTimeoutMs);
+  assert.equal(handedTo.length, 3);
+});
+
+test("a leader whose disk has hung chooses a voter that stores entries, whatever its earlier delays", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  deps.notes.findReport = () => ({ tick: 1, delayMs: 60_000 });
+  deps.findSuccessor = (isFit) => [2n, 3n].find(isFit);
+  deps.hasCommittedEntries = (id) => id === 3n;
+  deps.writingSinceMs = clock.monotonicMs();
+  await live(4 * electionTimeoutMs);
+  assert.deepEqual(handedTo, [3n]);
+});
+
+test("a series of slow writes is no hung disk", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  deps.notes.findReport = () => ({ tick: 1, delayMs: 2 * electionTimeoutMs });
+  for (let n = 0; n < 10; n++) {
+    deps.writingSinceMs = clock.monotonicMs();
+    await live(3 * electionTimeoutMs);
+  }
   assert.deepEqual(handedTo, []);
 });

@@ -11,6 +11,7 @@ interface StallDetectorDeps {
   readonly writingSinceMs: MonotonicMs | undefined;
   /** See `RaftNode.isOvertaken`. */
   readonly isOvertaken: boolean;
+  hasCommittedEntries(id: bigint): boolean;
   readonly unwrittenBytes: number;
   /** Why writes cannot be persisted right now: a full disk. */
   readonly diskFault: string | undefined;
@@ -37,7 +38,10 @@ type State =
 
 /** The member has recovered once no symptom was seen for this long. */
 export const recoveryMs = 10_000;
-/** The minimum time between two transfers in the cluster. For a member's own transfers it doubles each time. */
+/**
+ * The minimum time between a member's transfers, which doubles each time. A blocked event loop also waits this long
+ * after any other member's transfer.
+ */
 export const pauseMinMs = 30_000;
 const pauseMaxMs = 600_000;
 /**
@@ -46,6 +50,8 @@ const pauseMaxMs = 600_000;
  */
 const heavyWriteBytes = 2 * 1024 * 1024;
 const heavyWriteTimeouts = 3;
+/** A disk has hung if a slow write stays pending this many election timeouts while the others commit without it. */
+const hungTimeouts = 3;
 /** A full disk counts as this delay. */
 const fullDiskDelayMs = 2 ** 40;
 /** A follower whose last report is older than this may have stalled since. */
@@ -69,6 +75,8 @@ export class StallDetector {
   #delays = { period: 0, currentMs: 0, formerMs: 0 };
   /** Reports from before this tick do not show whether a follower was blocked together with this member. */
   #blocked = { tick: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** The write that the other members have overtaken, and since when. */
+  #overtaken: { readonly writingSinceMs: MonotonicMs; readonly sinceMs: MonotonicMs } | undefined;
   /** A transfer that waits for the followers' reports. */
   #wanted: (Symptom & { readonly untilMs: MonotonicMs }) | undefined;
 
@@ -128,7 +136,24 @@ export class StallDetector {
       // A slow disk is seen again at the next tick, but a block is over when it is seen.
       this.#wanted = { ...found, untilMs: nowMs + (found.cause === "disk" ? nextInMs : this.#deps.electionTimeoutMs) };
     }
-    this.tryTransfer();
+    if (found !== undefined && this.#hasHung(nowMs)) this.#replaceHungLeader(found);
+    else this.tryTransfer();
+  }
+
+  #hasHung(nowMs: MonotonicMs): boolean {
+    const { isLeader, isOvertaken, writingSinceMs, electionTimeoutMs } = this.#deps;
+    if (!isLeader || !isOvertaken || writingSinceMs === undefined) return false;
+    if (this.#overtaken?.writingSinceMs !== writingSinceMs) this.#overtaken = { writingSinceMs, sinceMs: nowMs };
+    return nowMs - this.#overtaken.sinceMs >= hungTimeouts * electionTimeoutMs;
+  }
+
+  /** Any voter that still stores entries does better, whatever its delays were. No pause applies. */
+  #replaceHungLeader(symptom: Symptom): void {
+    const successor = this.#deps.findSuccessor((id) => this.#deps.hasCommittedEntries(id));
+    if (successor === undefined) return;
+    // A transfer blocks proposals, so one that fails is repeated only after the same time again.
+    this.#overtaken = undefined;
+    this.#transfer(successor, symptom);
   }
 
   #detect(nowMs: MonotonicMs, lateMs: number): Symptom | undefined {
@@ -167,13 +192,16 @@ export class StallDetector {
   tryTransfer(): void {
     const wanted = this.#wanted;
     if (wanted === undefined) return;
-    const { clock, isLeader, findSuccessor, logger } = this.#deps;
+    const { clock, isLeader, findSuccessor } = this.#deps;
     const nowMs = clock.monotonicMs();
     if (!isLeader || nowMs >= wanted.untilMs) this.#wanted = undefined;
     const successor = this.#wanted && findSuccessor((id) => this.#doesBetter(id, wanted));
-    if (successor === undefined || !this.#mayTransfer(nowMs)) return;
+    if (successor !== undefined && this.#mayTransfer(nowMs, wanted.cause)) this.#transfer(successor, wanted);
+  }
+
+  #transfer(successor: bigint, { cause, symptom }: Symptom): void {
+    const { logger } = this.#deps;
     this.#wanted = undefined;
-    const { cause, symptom } = wanted;
     logger.warn("slow leader is transferring leadership", { cause, symptom, to: successor.toString(16) });
     this.#deps.steppedAside(cause);
     this.#deps.transferLeadership(successor);
@@ -197,10 +225,10 @@ export class StallDetector {
     return this.#isOverloaded() || deps.unwrittenBytes > heavyWriteBytes;
   }
 
-  #mayTransfer(nowMs: MonotonicMs): boolean {
+  #mayTransfer(nowMs: MonotonicMs, cause: Cause): boolean {
     const sinceMs = this.#transferredMs === undefined ? pauseMaxMs * 2 : nowMs - this.#transferredMs;
-    const { diskFault, notes } = this.#deps;
-    if (sinceMs < this.#pauseMs || (nowMs < notes.pausedUntilMs && diskFault === undefined)) return false;
+    const { notes } = this.#deps;
+    if (sinceMs < this.#pauseMs || (cause === "event-loop" && nowMs < notes.pausedUntilMs)) return false;
     notes.pausedUntilMs = nowMs + pauseMinMs;
     // The backoff resets after twice the pause without a transfer.
     const isFirst = sinceMs >= 2 * this.#pauseMs;

@@ -86,6 +86,7 @@ export class Leadership {
       get diskFault() {
         return diskFault();
       },
+      hasCommittedEntries: (id) => raft.hasCommittedEntries(id),
       notes: this.#deps.peers.notes,
       findSuccessor: (isFit) => this.#findSuccessor(isFit),
       transferLeadership: (to) => this.transferLeadership(to),
