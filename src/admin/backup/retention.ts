@@ -1,6 +1,7 @@
 // Decides which backups to remove after a new one was saved, and limits interim backups. Pure functions.
-import { estimateAgesMs } from "../../platform/base/index.ts";
+
 import { type Backup, isInOrder, isVerified, newestFirst } from "./backup-directory.ts";
+import { estimateAgesMs } from "./file-ages.ts";
 import { interimBackupsMax, interimPausesMs, interimWindowMs } from "./limits.ts";
 
 export interface Retention {

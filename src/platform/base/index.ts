@@ -7,7 +7,6 @@ export type { DataCondition } from "./data-condition.ts";
 export * from "./disk-errors.ts";
 export * from "./errors.ts";
 export * from "./exact-text.ts";
-export { estimateAgesMs } from "./file-ages.ts";
 export * from "./file-tree.ts";
 export * from "./finding.ts";
 export * from "./free-buffer.ts";

@@ -3,7 +3,7 @@ import { readdir, readFile, rm, stat } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { errorMessage, estimateAgesMs, type LogRotation } from "../base/index.ts";
+import { errorMessage, type LogRotation } from "../base/index.ts";
 import { DescriptorSink, type OutputOptions } from "./log-sink.ts";
 import { replaceFile } from "./staged-file.ts";
 
@@ -41,12 +41,12 @@ function selectBackups(path: string, names: readonly string[]): { path: string; 
 
 async function tidyBackups(path: string, rotation: LogRotation): Promise<void> {
   const backups = selectBackups(path, await readdir(dirname(path)));
-  const timesMs: number[] = [];
-  for (const backup of backups) timesMs.push(Math.min(backup.atMs, (await stat(backup.path)).mtimeMs));
-  const agesMs = estimateAgesMs(Date.now(), timesMs);
+  const nowMs = Date.now();
   for (const [age, backup] of backups.entries()) {
+    // A name is in the future if the clock was ahead at this rotation or an earlier one.
+    const rotatedMs = backup.atMs > nowMs ? (await stat(backup.path)).mtimeMs : backup.atMs;
     const tooMany = rotation.maxbackups > 0 && age >= rotation.maxbackups;
-    const tooOld = rotation.maxage > 0 && agesMs[age]! > rotation.maxage * dayMs;
+    const tooOld = rotation.maxage > 0 && nowMs - rotatedMs > rotation.maxage * dayMs;
     if (tooMany || tooOld) {
       await rm(backup.path, { force: true });
     } else if (rotation.compress && !backup.path.endsWith(".gz")) {

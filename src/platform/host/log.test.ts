@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -238,14 +238,26 @@ test("control characters are escaped in both formats and in the journal", () => 
 const rotatedName = (days: number) =>
   `etcd-${new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10)}T00-00-00.000.log`;
 
-test("old files are removed at the start, but not all of them after the clock has jumped ahead", async (t) => {
-  for (const jumpDays of [0, 400]) {
+test("a start removes every file that is older than maxage, and no other", async (t) => {
+  // The days of each file's name and of its last write, and whether it stays.
+  const cases: (readonly [number, number, boolean])[][] = [
+    [[-2_000, 0, false]],
+    [-412, -409, -405].map((days) => [days, days, false] as const),
+    [-12, -9, -5, -2].map((days) => [days, days, days > -7] as const),
+    [[-2, -30, true]],
+    [-30, -2].map((days) => [400 + days, days, days > -7] as const),
+  ];
+  for (const files of cases) {
     const directory = tempDirectory(t);
-    const names = [12, 9, 5, 2].map((days) => rotatedName(-days - jumpDays));
-    for (const name of names) writeFileSync(join(directory, name), "");
+    for (const [named, written] of files) {
+      const time = new Date(Date.now() + written * 86_400_000);
+      writeFileSync(join(directory, rotatedName(named)), "");
+      utimesSync(join(directory, rotatedName(named)), time, time);
+    }
     const rotation = parseLogRotation('{"MaxAge":7}');
     await new Log({ clock: new ManualClock(), outputs: [join(directory, "etcd.log")], rotation }).close();
-    assert.deepEqual(readdirSync(directory).sort(), [...names.slice(2), "etcd.log"]);
+    const kept = files.filter(([, , stays]) => stays).map(([named]) => rotatedName(named));
+    assert.deepEqual(readdirSync(directory).sort(), [...kept, "etcd.log"]);
   }
 });
 

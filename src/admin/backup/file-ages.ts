@@ -1,4 +1,4 @@
-import type { WallMs } from "./ports.ts";
+import type { WallMs } from "../../platform/base/index.ts";
 
 const dayMs = 86_400_000;
 
