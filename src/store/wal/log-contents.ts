@@ -105,6 +105,8 @@ export class LogContents {
     this.entries.length = place;
     this.entries.push(entry);
     this.lastIndex = entry.index;
+    // A crash has interrupted the installation of that snapshot, and the old log was continued instead.
+    if (entry.index <= (this.replacedBy?.index ?? 0)) this.replacedBy = undefined;
     return undefined;
   }
 

@@ -154,6 +154,11 @@ export class SnapshotFiles {
     await this.#disk.syncDirectory(dir);
   }
 
+  /** Removes the files of snapshots with a higher index, durably. */
+  async removeAfter(index: number): Promise<void> {
+    for (const found of await this.#list()) if (found.index > index) await this.remove(found);
+  }
+
   /** Removes all but the newest `keep` files (etcd's max-snapshots; 0 keeps all). Returns the paths removed. */
   async purge(keep: number): Promise<string[]> {
     const { dir } = this.#options;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { Metrics } from "../../../platform/host/index.ts";
-import { EntryType } from "../../../raft/index.ts";
+import { EntryType, emptyConfState } from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import { findLog, findMisplacement } from "../repair/inspect-log.ts";
@@ -96,4 +96,27 @@ test("the term and vote of a complete log are not changed", () => {
   const hardState = { term: 9, vote: 7n, commit: 3 };
   assert.equal(withTermOf({ term: 9 }, hardState), hardState);
   assert.equal(withTermOf(undefined, hardState), hardState);
+});
+
+test("a leader's snapshot counts if its commit index was stored before a crash, and otherwise never", async () => {
+  for (const isFinished of [true, false]) {
+    const disk = new MemoryDisk();
+    const deps = { disk, clock: new ManualClock(), logger: silentLogger, metrics: new Metrics(), sha1 };
+    const metadata = { index: 5, term: 2, confState: emptyConfState };
+    const hardState = { term: 2, vote: 0n, commit: 5 };
+    const first = await openMemberLog(settings(), deps, dirs);
+    await first.files.save({ data: Buffer.alloc(0), metadata });
+    await first.wal.saveSnapshot(metadata);
+    if (isFinished) await first.wal.append({ entries: [], hardState });
+    await first.wal.close();
+
+    const second = await openMemberLog(settings(), deps, dirs);
+    const indexes = isFinished ? [6] : [4, 5, 6];
+    const entries = indexes.map((index) => ({ term: 2, index, type: EntryType.normal, data: Buffer.alloc(0) }));
+    await second.wal.append({ entries, hardState: { ...hardState, commit: 6 } });
+    await second.wal.close();
+
+    const { persisted } = await openLog(disk, settings());
+    assert.deepEqual([persisted.applied, persisted.entries.length], isFinished ? [5, 1] : [0, 6]);
+  }
 });

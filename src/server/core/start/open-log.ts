@@ -167,6 +167,12 @@ async function reopenLog(place: LogPlace): Promise<OpenedLog> {
   if (opened.repaired !== undefined) {
     logger.warn("repaired the WAL tail after a crash", { ...opened.repaired });
   }
+  // A crash has interrupted the installation of such a snapshot, and its store is about to be removed. Its mark stays
+  // in the WAL, and with its file it would count as soon as the commit index passes it.
+  await files.removeAfter(opened.hardState.commit).catch(async (error: unknown) => {
+    await opened.wal.close();
+    throw error;
+  });
   const metadata = Metadata.decode(opened.metadata);
   return {
     identity: { memberId: metadata.nodeId, clusterId: metadata.clusterId },
