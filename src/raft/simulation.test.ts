@@ -31,6 +31,10 @@ test("three members that crash in the middle of writes stay safe and recover", (
   simulate({ memberCount: 3, steps: 4000, changesMembership: false, crashes: true });
 });
 
+test("four members, of which two are no majority, stay safe and recover", () => {
+  simulate({ memberCount: 4, steps: 4000, changesMembership: false, crashes: false });
+});
+
 test("five members that crash stay safe and recover", () => {
   simulate({ memberCount: 5, steps: 5000, changesMembership: false, crashes: true });
 });

@@ -40,8 +40,11 @@ export class Simulation {
   #sideOf: readonly number[] | undefined;
   #proposals = 0;
   #reads = 0;
-  /** The commit index at the time a read was requested, by its context. */
-  readonly #readFloor = new Map<string, number>();
+  /** The commit index and the number of deliveries at the time a read was requested, by its context. */
+  readonly #requested = new Map<string, { readonly floor: number; readonly deliveries: number }>();
+  #deliveries = 0;
+  /** The number of the last delivery on each link, by "from to". */
+  readonly #lastDelivery = new Map<string, number>();
 
   constructor(options: SimulationOptions) {
     this.#options = options;
@@ -166,7 +169,10 @@ export class Simulation {
     const sender = this.#members[Number(message.from) - 1];
     const receiver = this.#members[Number(message.to) - 1];
     const passes = !lost && receiver !== undefined && this.#connected(message);
-    if (passes) receiver.node.step(message);
+    if (passes) {
+      this.#lastDelivery.set(`${message.from} ${message.to}`, ++this.#deliveries);
+      receiver.node.step(message);
+    }
     if (message.type === MessageType.snap) sender?.node.reportSnapshot(message.to, passes);
     else if (!passes && this.#random.chance(20)) sender?.node.reportUnreachable(message.to);
   }
@@ -183,7 +189,7 @@ export class Simulation {
 
   #crash(member: SimulatedMember): void {
     if (!this.#options.crashes) return;
-    for (const { context } of member.readStates) this.#readFloor.delete(context);
+    for (const { context } of member.readStates) this.#requested.delete(context);
     member.restart(this.#random.below(3));
   }
 
@@ -193,16 +199,31 @@ export class Simulation {
 
   #read(member: SimulatedMember): void {
     const context = `r${this.#reads++}`;
-    this.#readFloor.set(context, this.#checker.committed);
+    this.#requested.set(context, { floor: this.#checker.committed, deliveries: this.#deliveries });
     member.node.readIndex(Buffer.from(context, "latin1"));
   }
 
   /** A read never returns an index below the commit index at the time of its request. */
   #checkReads(member: SimulatedMember): void {
     for (const { index, context } of member.readStates.splice(0)) {
-      const floor = this.#readFloor.get(context) ?? 0;
+      const { floor, deliveries } = this.#requested.get(context) ?? { floor: 0, deliveries: 0 };
       assert.ok(index >= floor, `read ${context} at ${index}, although ${floor} was committed`);
+      if (this.#options.changesMembership) continue;
+      assert.ok(this.#hasReachedMajority(member, deliveries), `read ${context} was confirmed without a majority`);
     }
+  }
+
+  /**
+   * Whether a possible leader has reached a majority since a delivery; the reader counts too. Stale reads cannot show a
+   * lack of this: half of an even number of voters overlaps every majority, until the leader applies a change late.
+   */
+  #hasReachedMajority(reader: SimulatedMember, deliveries: number): boolean {
+    return this.#members.some((leader) => {
+      const isReached = ({ id }: SimulatedMember): boolean =>
+        id === leader.id || id === reader.id || (this.#lastDelivery.get(`${leader.id} ${id}`) ?? 0) > deliveries;
+      const hasReader = leader === reader || (this.#lastDelivery.get(`${leader.id} ${reader.id}`) ?? 0) > deliveries;
+      return hasReader && this.#members.filter(isReached).length > this.#members.length / 2;
+    });
   }
 
   #changeMembership(member: SimulatedMember): void {

@@ -13,6 +13,13 @@ const mutants: readonly Omit<Mutant, "seeds">[] = [
     replace: "core.membership.voters.has(recipient) && recipient !== core.id",
   },
   {
+    name: "two of four voters are a quorum",
+    file: reads,
+    find: quorum,
+    replace: `(core.membership.voters.size === 4 && core.membership.voters.has(recipient) && recipient !== core.id) || ${quorum}`,
+    script: "src/raft/simulation.test.ts",
+  },
+  {
     name: "a learner counts",
     file: reads,
     find: quorum,
