@@ -16,7 +16,11 @@ const shapes = services["etcdserverpb.Cluster"];
 /** etcdserverpb.Cluster: the members. Its headers carry no revision. */
 export function clusterService(member: Member): readonly ServiceMethod[] {
   const responseFields = (members: readonly ClusterMember[]) => ({
-    header: ResponseHeader.create({ clusterId: member.clusterId, memberId: member.id, raftTerm: member.raft.term }),
+    header: ResponseHeader.create({
+      clusterId: member.clusterId,
+      memberId: member.id,
+      raftTerm: member.raft.appliedTerm,
+    }),
     members: members.map(toMemberMessage),
   });
   return [

@@ -39,7 +39,7 @@ export function kvService(
   const txn = { ...shapes.Txn, request: boundedTxnCodec(member.limits.txnOperationsMax), response: txnResponse };
   const { clusterId, id: memberId } = member;
   const identity = ResponseHeader.encode(ResponseHeader.create({ clusterId, memberId }));
-  const stamp = (revision: number): HeaderStamp => ({ identity, revision, raftTerm: member.raft.term });
+  const stamp = (revision: number): HeaderStamp => ({ identity, revision, raftTerm: member.raft.appliedTerm });
   const buildResponse = <Result extends OperationResult>(
     { response }: { readonly response: MessageEncoder<Response<Result>> },
     result: Result,

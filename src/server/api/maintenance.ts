@@ -83,7 +83,7 @@ function status(
     dbSizeQuota: member.storage.quotaBytes,
     leader: raft.leader,
     raftIndex: raft.committedIndex,
-    raftTerm: raft.term,
+    raftTerm: raft.appliedTerm,
     raftAppliedIndex: raft.appliedIndex,
     isLearner: member.status.isLearner,
     errors: statusErrors(member),

@@ -49,6 +49,8 @@ interface ApplierDeps {
   readonly consistentIndex: number;
   /** The index at which the applier starts. The first enqueued entry must directly follow it. */
   readonly appliedIndex: number;
+  /** The term of the entry at that index. @default 0 */
+  readonly appliedTerm?: number;
   /** Maximum size of unwritten changes; above it applying waits for the disk. */
   readonly backendBacklogBytesMax: number;
 }
@@ -83,7 +85,7 @@ export class EntryApplier {
   #running = false;
   #stopped = false;
   #applied: number;
-  #appliedTerm = 0;
+  #appliedTerm: number;
   #nowMs = 0;
   #steps = 0;
   /** Settles when the current run ends. */
@@ -94,6 +96,7 @@ export class EntryApplier {
     this.#deps = deps;
     this.#skipUntil = deps.consistentIndex;
     this.#applied = deps.appliedIndex;
+    this.#appliedTerm = deps.appliedTerm ?? 0;
   }
 
   /** Index of the last entry applied. */

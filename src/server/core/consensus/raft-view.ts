@@ -16,6 +16,11 @@ export interface RaftView {
   readonly lastTerm: number;
   readonly committedIndex: number;
   readonly appliedIndex: number;
+  /**
+   * The term of the last applied entry, which responses to clients report instead of `term`. Patroni recognizes a
+   * member with stale data by it.
+   */
+  readonly appliedTerm: number;
   /** The configuration that results from the last applied configuration change. */
   readonly confState: ConfState;
 }
@@ -43,7 +48,10 @@ export function isLoneVoter(raft: RaftNode): boolean {
   return voters.length === 1 && votersOutgoing.length === 0 && voters[0] === raft.id;
 }
 
-export function raftView(raft: RaftNode, applier: { readonly applied: number }): RaftView {
+export function raftView(
+  raft: RaftNode,
+  applier: { readonly applied: number; readonly appliedTerm: number },
+): RaftView {
   return {
     get term() {
       return raft.term;
@@ -65,6 +73,9 @@ export function raftView(raft: RaftNode, applier: { readonly applied: number }):
     },
     get appliedIndex() {
       return applier.applied;
+    },
+    get appliedTerm() {
+      return applier.appliedTerm;
     },
     get confState() {
       return raft.confState();

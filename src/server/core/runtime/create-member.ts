@@ -109,7 +109,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     leadership,
     appendStats: peers.stats,
     header: (revision = state.store.currentRevision) =>
-      etcdserverpb.ResponseHeader.create({ clusterId, memberId: ownId, revision, raftTerm: raft.term }),
+      etcdserverpb.ResponseHeader.create({ clusterId, memberId: ownId, revision, raftTerm: raft.appliedTerm }),
     moveLeader: (target) => moveLeader({ ownId, cluster, leaderWatch, transfer, timeoutMs }, target),
   };
 }

@@ -318,6 +318,7 @@ export class MemberRuntime {
       hashPassword: (password) => hashForStore(credentials.passwords, password),
       consistentIndex: state.backend.consistentIndex.index,
       appliedIndex: log.persisted.applied,
+      appliedTerm: log.persisted.snapshot?.metadata.term ?? 0,
       backendBacklogBytesMax: this.#options.backendBacklogBytesMax,
       hooks: {
         confChange: (entry, isNew) => this.#dispatcher.confChange(entry, isNew),
@@ -364,7 +365,7 @@ export class MemberRuntime {
     const { state, log } = this.#deps;
     return createWatchHub({
       store: state.store,
-      identity: () => ({ ...log.identity, raftTerm: this.#raft.term }),
+      identity: () => ({ ...log.identity, raftTerm: this.#applier.appliedTerm }),
       requestBytesMax: this.#options.requestBytesMax,
       onLag: () => this.#watches.wake(),
     });

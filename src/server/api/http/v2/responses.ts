@@ -14,7 +14,7 @@ export function raftHeaders(
   return {
     "X-Etcd-Index": String(index),
     "X-Raft-Index": String(raft.committedIndex),
-    "X-Raft-Term": String(raft.term),
+    "X-Raft-Term": String(raft.appliedTerm),
   };
 }
 
