@@ -46,11 +46,15 @@ interface Candidate {
 
 type Condition = Pick<Candidate, "health" | "impairment">;
 
-/** A member with a slow disk is no better than one that lags, as it may be the next to lag. */
-export function isClearlyBetter(other: Condition, than: Condition): boolean {
+/**
+ * A member with a slow disk may be the next to lag, so it is better only than one that has lagged for a long time.
+ * @param than.unchangedMs - For how long it has been in this condition.
+ */
+export function isClearlyBetter(other: Condition, than: Condition & { readonly unchangedMs: number }): boolean {
   if (other.health !== "fit") return false;
   if (other.impairment < than.impairment) return true;
-  return than.health === "behind" ? other.impairment === 0 : than.health !== "fit";
+  if (than.health !== "behind") return than.health !== "fit";
+  return other.impairment === 0 || than.unchangedMs >= upstreamLimits.worseMs.slowDisk;
 }
 
 /** Picks among the healthiest candidates one that is near. */

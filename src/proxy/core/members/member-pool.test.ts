@@ -14,6 +14,7 @@ import { streamLimits } from "../limits.ts";
 import { MemberPool } from "./member-pool.ts";
 
 const [range, put, renewal] = ["/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Lease/LeaseKeepAlive"];
+const watch = "/etcdserverpb.Watch/Watch";
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const lineage = { members: [], removed: [], restoredAtMs: 0, origin: [], ancestors: [] };
 
@@ -25,6 +26,7 @@ class FakeMember {
   dialMs = 0;
   isDown = false;
   keepsSharedCandidates = true;
+  impairment = 0;
   /** How long calls take, and how long the probes that need a quorum. */
   callMs = 0;
   quorumMs = 0;
@@ -67,6 +69,7 @@ class FakeMember {
       isLearner: false,
       canPush: true,
       keepsSharedCandidates: this.keepsSharedCandidates,
+      impairment: this.impairment,
       committed: 1,
       applied: 1,
       revision: 1,
@@ -216,6 +219,29 @@ for (const [name, fault] of Object.entries(faults)) {
     assert.equal((await call(put)).result, "b");
   });
 }
+
+test("writes and watches leave a stalled member later if the others have slow disks, but they leave", async (t) => {
+  const { a, b, pool, call, connect } = setUp(t);
+  a.impairment = b.impairment = 1;
+  await connect();
+  const cancel = t.mock.fn();
+  pool.upstreams[0]!.dialer.links[0]!.use({ ...methodAt(watch).use, requestBytes: 0, cancel });
+  faults.stalled(a);
+  const { result, ms } = await call(put);
+  assert.deepEqual([result, ms > 10_000 && ms < 25_000, cancel.mock.callCount() > 0], [lostText, true, true]);
+});
+
+test("watches leave a member after 10 s in which only its disk was slow", async (t) => {
+  const { a, pool, pass, connect } = setUp(t);
+  a.impairment = 1;
+  await connect();
+  const cancel = t.mock.fn();
+  pool.upstreams[0]!.dialer.links[0]!.use({ ...methodAt(watch).use, requestBytes: 0, cancel });
+  await pass(9_000);
+  assert.equal(cancel.mock.callCount(), 0);
+  await pass(3_000);
+  assert.ok(cancel.mock.callCount() > 0);
+});
 
 test("a slow call at a healthy member is left alone", async (t) => {
   const { a, call, connect } = setUp(t);

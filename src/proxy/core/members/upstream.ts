@@ -123,9 +123,14 @@ export class Upstream implements Member {
     return this.state?.impairment ?? 0;
   }
 
+  /** For how long its health and impairment have been the same. */
+  get unchangedMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#changedMs;
+  }
+
   /** For how long it has been fit and not impaired. */
   get healthyMs(): number {
-    return this.health === "fit" && this.impairment === 0 ? this.#deps.clock.monotonicMs() - this.#changedMs : 0;
+    return this.health === "fit" && this.impairment === 0 ? this.unchangedMs : 0;
   }
 
   get worseMs(): number {
