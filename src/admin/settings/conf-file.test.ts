@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { chmod, chown, lchown, readFile, readlink, rm, stat, symlink, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { isRoot } from "../../platform/host/index.ts";
+import { actAs, isRoot } from "../../platform/host/index.ts";
 import { writeConf } from "./conf-file.ts";
 
 const next = Buffer.from("A=2\n");
@@ -28,6 +28,22 @@ test("a file keeps its mode, owner, group and symbolic link, and its copy has th
       [await readlink(link), await readFile(file), await readFile(copy!, "utf8")],
       ["real", next, "A=1\n"],
     );
+  }
+});
+
+test("another user than root can edit a file whose owner or group it cannot keep", {
+  skip: !isRoot() && "needs root",
+}, async (t) => {
+  const user = { name: "user", uid: 1234, gids: [1234, 2345] };
+  for (const [uid, gid, gidAfter] of [
+    [1234, 0, 1234],
+    [0, 2345, 2345],
+  ] as const) {
+    const { file } = await setUp(t, 0o660);
+    await chown(dirname(file), user.uid, user.uid);
+    await chown(file, uid, gid);
+    await actAs(user, () => writeConf(file, next));
+    assert.deepEqual([await readFile(file), (await stat(file)).gid], [next, gidAfter]);
   }
 });
 

@@ -85,10 +85,16 @@ async function chooseAccess(
     const name = settingByVariable.get(variable)?.name;
     return value !== before.get(variable) && value !== (name ? redactValue(name, value) : redactCredentials(value));
   });
-  if (!addsSecret || (old.mode & 0o004) === 0) return { mode: old.mode & 0o777, owner: old };
+  if (!addsSecret || (old.mode & 0o004) === 0) return { mode: old.mode & 0o777, owner: limitOwner(old) };
   // The backup services read the file too. They must keep that right if they had it only as everyone did.
   const gid = isRoot() && old.gid === 0 ? (await resolveAccount({ isService: true })).gids[0]! : old.gid;
-  return { mode: confMode, owner: { uid: old.uid, gid } };
+  return { mode: confMode, owner: limitOwner({ uid: old.uid, gid }) };
+}
+
+/** Only root can give a file to another user, or to a group that it does not belong to. */
+function limitOwner({ uid, gid }: Pick<Stats, "uid" | "gid">): FileOptions["owner"] {
+  if (isRoot()) return { uid, gid };
+  return process.getgroups!().includes(gid) ? { uid: process.geteuid!(), gid } : undefined;
 }
 
 /**
