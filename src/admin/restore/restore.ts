@@ -8,6 +8,7 @@ import type { ChosenPoint } from "../backup/recorded.ts";
 import { formatTime } from "../backup/revision-at-time.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
+import type { MachineConfig } from "../settings/machine-config.ts";
 import { downloadStore, type Model } from "./like-member.ts";
 import type { Replacement } from "./member-data.ts";
 import { checkStoppable, isKept, type RestorePlan, rethrowAsFailedRestore } from "./plan-restore.ts";
@@ -75,6 +76,8 @@ class Restore {
   readonly #options: RestoreOptions;
   /** Puts the old data back; undefined while the old data is in place. */
   #putBack: (() => Promise<void>) | undefined;
+  /** Undefined while the settings are unchanged. */
+  #newSettings: MachineConfig | undefined;
 
   constructor(options: RestoreOptions) {
     this.#options = options;
@@ -98,6 +101,7 @@ class Restore {
       reporter.info(
         `This member was restored to this point at ${plan.note.restoredAt} and ${plan.isWritten ? "belongs to the restored cluster" : "has had no writes since"}, so its data is kept.`,
       );
+      await this.#writeMembers(plan);
       await plan.service?.start();
     } else if (!(await this.#replaceData(plan, signal))) return this.#abort(plan);
     return this.#finish(plan, restored);
@@ -160,7 +164,8 @@ class Restore {
   }
 
   /** Swaps the data. Returns false if interrupted before the swap. @throws {Error} with the cluster unchanged */
-  async #replaceData({ data, service }: RestorePlan, signal: AbortSignal): Promise<boolean> {
+  async #replaceData(plan: RestorePlan, signal: AbortSignal): Promise<boolean> {
+    const { data, service } = plan;
     try {
       await service?.stop();
     } catch (error) {
@@ -174,6 +179,7 @@ class Restore {
     let replaced: Replacement | undefined;
     try {
       if (!signal.aborted) replaced = await data.replace(time);
+      if (replaced !== undefined) await this.#writeMembers(plan);
     } catch (error) {
       await data.removeUnfinished();
       throw error;
@@ -187,20 +193,25 @@ class Restore {
     return true;
   }
 
+  /** Call this before the start, as a member reports `cluster-differs` for the former list until it restarts. */
+  async #writeMembers(plan: RestorePlan): Promise<void> {
+    const { members, memberFile } = plan;
+    const { reporter } = this.#options;
+    this.#newSettings = await writeMembers(memberFile, plan).catch((error: Error) => {
+      reporter.warn(`Warning: set the initial cluster in ${memberFile} to ${formatMembers(members)}: ${error.message}`);
+      return undefined;
+    });
+  }
+
   async #abort({ data }: RestorePlan): Promise<RestoreOutcome> {
     await data.removeUnfinished();
     return { kind: "aborted" };
   }
 
   async #finish(plan: RestorePlan, restored: RestoredPoint): Promise<RestoreOutcome> {
-    const { member, members, memberFile, data, others, service } = plan;
-    const { reporter, signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
-    // A member with data ignores ETCD_INITIAL_CLUSTER, so the setting can be written after the start.
-    const newSettings = await writeMembers(memberFile, plan).catch((error: Error) => {
-      reporter.warn(`Warning: set the initial cluster in ${memberFile} to ${formatMembers(members)}: ${error.message}`);
-      return undefined;
-    });
-    const isChanged = this.#putBack !== undefined || newSettings !== undefined || needsStart(plan);
+    const { member, members, data, others, service } = plan;
+    const { signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
+    const isChanged = this.#putBack !== undefined || this.#newSettings !== undefined || needsStart(plan);
     if (service === undefined) {
       await data.removeUnfinished();
       await data.confirm();
@@ -211,7 +222,7 @@ class Restore {
     if (outcome === "failed") {
       await service.stop();
       await this.#putBack?.();
-      await newSettings?.revert();
+      await this.#newSettings?.revert();
       await service.start();
       await data.removeUnfinished();
       throw new Error(

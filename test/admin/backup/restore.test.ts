@@ -105,6 +105,24 @@ test("outdated settings do not decide the members, and the other machines need n
   await recording.stop();
 });
 
+test("one machine is restored as the only member, although its settings have listed others", async (t) => {
+  const { machines, place, services } = await startMachines(t, "m1", "m2");
+  const m1 = machines[0]!;
+  await m1.put("a", "1");
+  await place.backUp(m1.client);
+  await services.run("stop", "m2");
+  const alone = `m1=http://${m1.peer}`;
+  let settingsAtStart = "";
+  services.hook = async (verb) => {
+    if (verb === "start") settingsAtStart = await readFile(m1.settingsFile, "utf8");
+    return undefined;
+  };
+  const { exit, stdout, stderr } = await m1.restore("--directory", place.path, "--latest", "--initial-cluster", alone);
+  assert.equal(exit, 0, stderr + stdout);
+  // With the former list, the member would report cluster-differs, for which the command fails.
+  assert.equal(/^ETCD_INITIAL_CLUSTER=(.*)/m.exec(settingsAtStart)?.[1], alone);
+});
+
 test("the plan warns if authentication is turned off or former users come back, also without a cluster", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
   const [m1] = machines as [ServiceHost];
