@@ -136,3 +136,12 @@ test("an owned key needs a login once authentication is enabled", async (t) => {
   await client.request(AuthEnable, AuthEnable.request.create());
   await assert.rejects(read(client, "k"), /user name is empty/);
 });
+
+test("keys are owned again after an attempt to enable authentication has failed", async (t) => {
+  const { client, owns } = await setUp(t, []);
+  const { AuthEnable } = services["etcdserverpb.Auth"];
+  await write(client, "k", "v");
+  await owns("k");
+  await assert.rejects(client.request(AuthEnable, AuthEnable.request.create()), /root user does not exist/);
+  await owns("k");
+});

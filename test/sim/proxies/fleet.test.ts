@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { etcdErrors } from "../../../src/platform/base/index.ts";
 import { streamLimits } from "../../../src/proxy/core/limits.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { healthyLink } from "../world/network.ts";
@@ -10,7 +11,7 @@ import { CheckedStream } from "./checked-stream.ts";
 import { Members, memberUrls } from "./members.ts";
 import type { Load } from "./plan.ts";
 import { SimulatedProxy } from "./proxy.ts";
-import { Route } from "./route.ts";
+import { password, Route } from "./route.ts";
 import { World } from "./world.ts";
 
 async function startCluster(world: World) {
@@ -161,6 +162,33 @@ for (const kind of ["reverse", "grpc"] as const) {
       assert.equal(countWatchers(), 1);
     }));
 
+  test(`${kind} proxy: renewals that require a leader fail when the cluster stays without one`, () =>
+    simulate([], async ({ world, members, admin, addProxy }) => {
+      const { LeaseGrant, LeaseKeepAlive } = services["etcdserverpb.Lease"];
+      const { id } = await admin.retry(() => admin.client.unary(LeaseGrant, LeaseGrant.request.create({ ttl: 600n })));
+      const connection = await (await addProxy(kind)).connect();
+      const open = () => {
+        const outcomes: string[] = [];
+        const call = connection.call(LeaseKeepAlive, [["hasleader", "true"]], {
+          onResponse: () => outcomes.push("renewed"),
+          onEnd: (error) => outcomes.push(String(error?.message)),
+        });
+        return { outcomes, renew: () => call.send(LeaseKeepAlive.request.create({ id })) };
+      };
+      const established = open();
+      established.renew();
+      await world.loop.sleep(1_000);
+      world.note("outage");
+      members.network.setConditions({ ...healthyLink, isCut: true });
+      await world.loop.sleep(5_000);
+      const later = open();
+      for (const { renew } of [established, later]) renew();
+      await world.loop.sleep(500);
+      assert.deepEqual([established.outcomes, later.outcomes], [["renewed"], [etcdErrors.NoLeader.message]]);
+      await world.loop.sleep(10_000);
+      assert.deepEqual(established.outcomes, ["renewed", etcdErrors.NoLeader.message]);
+    }));
+
   test(`${kind} proxy: a read-only transaction leaves a silent member`, () =>
     simulate([], async ({ world, members, addProxy }) => {
       const { Txn } = services["etcdserverpb.KV"];
@@ -192,4 +220,26 @@ test("the gRPC proxy's cache serves no anonymous read once members report authen
     await accounts.create();
     await world.loop.sleep(300);
     await assert.rejects(library.get("k", { serializable: true }), /user name is empty/);
+  }));
+
+test("the gRPC proxy's cache is used again after a watch event, and once authentication is disabled", () =>
+  simulate([], async ({ world, admin, accounts, addProxy, watch, write }) => {
+    const route = await addProxy("grpc");
+    /** The proxy does not notice a direct write to a key that nobody watches. */
+    const isCached = async (key: string): Promise<boolean> => {
+      await route.library.get(key, { serializable: true });
+      await admin.retry(() => admin.library.put(key, "new"));
+      await world.loop.sleep(300);
+      return (await route.library.get(key, { serializable: true })) === undefined;
+    };
+    await watch(route, ["common"]);
+    await write(1);
+    assert.ok(await isCached("after an event"));
+    await accounts.create();
+    await world.loop.sleep(300);
+    const { Authenticate, AuthDisable } = services["etcdserverpb.Auth"];
+    const { token } = await admin.client.unary(Authenticate, Authenticate.request.create({ name: "root", password }));
+    await admin.client.unary(AuthDisable, AuthDisable.request.create(), { metadata: [["token", token]] });
+    await world.loop.sleep(300);
+    assert.ok(await isCached("without authentication"));
   }));

@@ -369,3 +369,23 @@ for (const path of ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"]) {
     }
   }
 }
+
+for (const end of ["its connection closes", "the cluster is restored", "its deadline passes"] as const) {
+  test(`a Lock that is left waiting at a paused older member fails when ${end}`, async (t) => {
+    const { a, pool, pass, connect } = setUp(t);
+    a.keepsSharedCandidates = false;
+    await connect();
+    const request = { session: { upstream: undefined }, memory: unlimitedReservation(), metadata: [] };
+    const timeoutMs = end === "its deadline passes" ? 20_100 : undefined;
+    const onFailure = t.mock.fn();
+    a.callMs = 60_000;
+    callMember(pool, { ...request, path: "/v3lockpb.Lock/Lock", message: Buffer.alloc(0), timeoutMs }).catch(onFailure);
+    faults.silent(a);
+    await pass(20_000);
+    assert.equal(onFailure.mock.callCount(), 0);
+    if (end === "its connection closes") a.sockets[0]!.destroy();
+    if (end === "the cluster is restored") pool.startHistory({ revision: 1 });
+    await pass(2_000);
+    assert.deepEqual([onFailure.mock.callCount(), a.sockets[0]!.writable], [1, false]);
+  });
+}
