@@ -75,3 +75,9 @@ test("no member is created while a file of variables has YAML that etcd does not
   const withNote = "Note: ask first\nETCD_NAME=m1\n";
   assert.equal(await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, unitFile: withNote })), undefined);
 });
+
+test("a member is created if the file has only comments, or upstream's default directory holds no member", async () => {
+  for (const unitFile of ["# name: m1\n#ETCD_NAME=m1\n", "ETCD_NAME=new\n"]) {
+    assert.equal(await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, unitFile })), undefined);
+  }
+});

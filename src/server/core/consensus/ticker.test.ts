@@ -72,3 +72,14 @@ test("a stopped ticker leaves no timer", () => {
   ticker.stop();
   assert.ok(clock.isIdle);
 });
+
+test("ticks that share their wake-ups keep their rate, even if each is early or late", () => {
+  const clock = Object.assign(new LazyClock(), {
+    onGrid: (delayMs: number, run: () => void): Timer => clock.after(delayMs, run),
+  });
+  clock.nowMs = 1_030;
+  const dueMs: number[] = [];
+  new Ticker(clock, { intervalMs: 100, tick: () => void dueMs.push(clock.dueMs) }).start();
+  for (const lateMs of [0, -1, 60, 99, 0]) clock.fire({ lateMs });
+  assert.deepEqual(dueMs, [1_200, 1_300, 1_400, 1_500, 1_600]);
+});

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { writeFile } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
+import { repairWindowMs } from "./limits.ts";
 import { historyPath, RepairJournal } from "./repair-journal.ts";
 
 const dirs = { wal: "/member/wal", snap: "/member/snap", store: "/member/store" };
@@ -13,9 +14,10 @@ async function openJournal(history?: Buffer) {
   const disk = new MemoryDisk();
   await disk.makeDirectory(dirname(path));
   if (history !== undefined) await writeFile(disk, path, history);
-  const journal = new RepairJournal({ disk, clock: new ManualClock(), dirs });
+  const clock = new ManualClock();
+  const journal = new RepairJournal({ disk, clock, dirs });
   await journal.load();
-  return { disk, journal };
+  return { disk, clock, journal };
 }
 
 test("no flipped bit in the history makes a member forget that it has raised its alarm", async () => {
@@ -34,4 +36,17 @@ test("an intact history does not claim an alarm that the member has not raised",
   await journal.addRepair("cause");
   const reopened = (await openJournal(await disk.readFile(path))).journal;
   assert.deepEqual([reopened.ownsAlarm, reopened.recent.length], [false, 1]);
+});
+
+test("a history of release 1.2, which has no checksum, is intact", async () => {
+  const { journal } = await openJournal(Buffer.from('{"repairs":[],"ownsAlarm":false,"incompleteInTerm":3}\n'));
+  assert.deepEqual([journal.ownsAlarm, journal.mayLackEntries(2)], [false, true]);
+});
+
+test("repairs stop counting towards the limit after a week, although the history keeps them", async () => {
+  const { clock, journal } = await openJournal();
+  await journal.addRepair("old");
+  await clock.advance(repairWindowMs);
+  await journal.addRepair("new");
+  assert.partialDeepStrictEqual([journal.recent.length, journal.recent], [1, [{ cause: "new" }]]);
 });

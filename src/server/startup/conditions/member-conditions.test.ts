@@ -58,3 +58,12 @@ test("a disk is slow after several slow fsyncs or one that hangs, and not for ev
   member.status.writingSinceMs = clock.monotonicMs();
   assert.deepEqual(await codesAfter(3), ["disk-slow"]);
 });
+
+test("a member that only the replay of the log lists is reported as unreachable if it is still listed after it", async () => {
+  const { member, codesAfter } = setUp();
+  const peer = { id: 2n, name: "m2", clientUrls: [], peerUrls: [], isLearner: false, isFormer: true };
+  member.status.peers.push(peer);
+  assert.deepEqual(await codesAfter(15), []);
+  peer.isFormer = false;
+  assert.match((await codesAfter(15)).join(), /unreachable/);
+});
