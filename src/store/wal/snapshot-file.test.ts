@@ -154,6 +154,20 @@ test("all but the newest files are removed, and 0 keeps all", async () => {
   assert.deepEqual(names, ["0000000000000001-0000000000000004.snap", "0000000000000001-0000000000000005.snap"]);
 });
 
+test("an unfinished file is removed once it is older than all kept snapshots", async () => {
+  const disk = await snapDisk();
+  const files = filesOn(disk);
+  const unfinished = "/snap/0000000000000001-0000000000000002.snap.tmp";
+  await (await disk.open(unfinished, "create")).close();
+  const isKept: boolean[] = [];
+  for (const index of [1, 3, 4]) {
+    await files.save(snapshot(index));
+    await files.purge(2);
+    isKept.push(await disk.exists(unfinished));
+  }
+  assert.deepEqual(isKept, [true, true, false]);
+});
+
 test("marks past the committed index do not count", async () => {
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 512 });
