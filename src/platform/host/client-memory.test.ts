@@ -94,11 +94,14 @@ test("socket buffers are charged while the cgroup reports many, and limited furt
   assert.deepEqual(await poll(mib), [0, 320]);
 });
 
-test("a budget that is far larger than V8's heap shrinks to what the heap can hold", async () => {
+test("a budget that is far larger than V8's heap shrinks to what the heap can hold, and recovers", async () => {
   const heapBytes = getHeapStatistics().heap_size_limit;
   const { clock, budget, process, hold } = setUp(32 * heapBytes);
   hold("a:1", heapBytes / 2);
   process.excessBytes = heapBytes / 10;
   await clock.advance(2_000);
   assert.ok(budget.bytesMax < heapBytes / 2);
+  process.excessBytes = -heapBytes / 2;
+  await clock.advance(60_000);
+  assert.equal(budget.bytesMax, budget.fullBytes);
 });

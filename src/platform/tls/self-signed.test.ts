@@ -42,3 +42,19 @@ test("a member keeps its self-signed certificate and renews it after two thirds 
   await provideSelfSigned(options);
   assert.notDeepEqual(await readFile(cert), second);
 });
+
+test("every later renewal also comes after two thirds of the lifetime, although the start stays", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), "self-signed-"));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const [clock, logger] = [new ManualClock(Date.now()), new LogLines()];
+  const renewedOnDays: number[] = [];
+  let last = "";
+  for (let day = 0; day <= 1_000; day += 50) {
+    const { cert } = await provideSelfSigned({ directory, hosts: ["localhost"], validityYears: 1, clock, logger });
+    const current = await readFile(cert, "utf8");
+    if (current !== last) renewedOnDays.push(day);
+    last = current;
+    await clock.advance(50 * dayMs);
+  }
+  assert.deepEqual(renewedOnDays, [0, 250, 500, 750, 1_000]);
+});
