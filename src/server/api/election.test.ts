@@ -7,6 +7,7 @@ import {
   settle,
   startIncarnation,
 } from "../../../test/sim/member-incarnation.ts";
+import { etcdError } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { anonymous } from "../../store/auth/index.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
@@ -225,9 +226,11 @@ for (const [method, enter] of Object.entries(recipes)) {
     const member = await startMember(t);
     for (const id of [1n, 2n]) await member.leases.grant(etcdserverpb.LeaseGrantRequest.create({ id, ttl: 60n }));
     await enter(member, 1n);
-    const wait = async () => {
-      const call = openCall();
-      const outcome = enter(member, 2n, call).then(
+    // It has the same store, but does not know the calls at `member`.
+    const { kv, leases, users } = member;
+    const other = { kv, leases, users, header: member.header.bind(member) } as Member;
+    const wait = async (at = member, call = openCall()) => {
+      const outcome = enter(at, 2n, call).then(
         () => "owner",
         ({ message }: Error) => message,
       );
@@ -236,10 +239,79 @@ for (const [method, enter] of Object.entries(recipes)) {
     };
     const remove = (lease: number) =>
       member.kv.deleteRange(DeleteRangeRequest.create({ key: Buffer.from(`election/${lease}`) }));
-    return { member, wait, remove, hasKey: () => member.kv.keyState("election/2") !== undefined };
+    return { member, other, wait, remove, hasKey: () => member.kv.keyState("election/2") !== undefined };
   };
 
-  // A first call that commits after its repetition is the second one here.
+  for (const where of ["one member", "two members"]) {
+    test(`${method}: the key goes once all overlapping calls at ${where} have failed, in any order`, async (t) => {
+      const { member, other, wait, hasKey } = await setUp(t);
+      for (const order of ["012", "021", "102", "120", "201", "210"]) {
+        const waiters = [await wait(), await wait(where === "one member" ? member : other), await wait()];
+        for (const at of order) {
+          waiters[Number(at)]!.call.giveUp();
+          await waiters[Number(at)]!.outcome;
+        }
+        assert.equal(hasKey(), false, order);
+      }
+    });
+  }
+
+  test(`${method}: the key of failed calls goes even if its turn comes before the clean-up`, async (t) => {
+    const { wait, remove, hasKey } = await setUp(t);
+    const waiters = [await wait(), await wait()];
+    const released = remove(1);
+    for (const { call } of waiters) call.giveUp();
+    await Promise.all([released, ...waiters.map(({ outcome }) => outcome)]);
+    assert.equal(hasKey(), false);
+  });
+
+  test(`${method}: a call that is cancelled while it creates the only key deletes it`, async (t) => {
+    const { member, wait, remove, hasKey } = await setUp(t);
+    await remove(1);
+    const call = openCall();
+    const waiting = wait(member, call);
+    call.giveUp();
+    assert.deepEqual([await (await waiting).outcome, hasKey()], ["context canceled", false]);
+  });
+
+  test(`${method}: a clean-up that an election drops is repeated`, async (t) => {
+    const { member, wait, hasKey } = await setUp(t);
+    const { call, outcome } = await wait();
+    t.mock.method(member.kv, "txn", () => Promise.reject(etcdError("TimeoutDueToLeaderFail")), { times: 2 });
+    call.giveUp();
+    assert.deepEqual([await outcome, hasKey()], ["context canceled", false]);
+  });
+
+  test(`${method}: a cancelled call that commits late keeps the key of a waiter, and of an owner`, async (t) => {
+    const { member, other, wait, remove, hasKey } = await setUp(t);
+    const cancelled = openCall();
+    cancelled.giveUp();
+    const waiter = await wait();
+    await (await wait(other, cancelled)).outcome;
+    await remove(1);
+    assert.equal(await waiter.outcome, "owner");
+    for (const at of [member, other]) await (await wait(at, cancelled)).outcome;
+    assert.equal(hasKey(), true);
+  });
+
+  test(`${method}: the clean-up of a repeated call keeps the key of an owner at another member`, async (t) => {
+    const { other, wait, remove, hasKey } = await setUp(t);
+    const [first, second] = [await wait(), await wait(other)];
+    const released = remove(1);
+    second.call.giveUp();
+    await released;
+    assert.deepEqual([await first.outcome, await second.outcome, hasKey()], ["owner", "context canceled", true]);
+  });
+
+  test(`${method}: a call that is repeated at another member keeps its place when the first one fails`, async (t) => {
+    const { other, wait, remove } = await setUp(t);
+    const [first, second] = [await wait(), await wait(other)];
+    first.call.giveUp();
+    await first.outcome;
+    await remove(1);
+    assert.equal(await second.outcome, "owner");
+  });
+
   for (const [cancelled, which] of ["first", "second"].entries()) {
     test(`${method}: if the ${which} of two calls with one lease is cancelled, the other keeps the key`, async (t) => {
       const { wait, remove, hasKey } = await setUp(t);
@@ -281,7 +353,7 @@ for (const [method, enter] of Object.entries(recipes)) {
     assert.equal(await second.outcome, "owner");
   });
 
-  test(`${method}: repeated calls rewrite a key once, and an observer sees only the owner`, async (t) => {
+  test(`${method}: repeated calls rewrite an owner's key once, and a waiter's key not at all`, async (t) => {
     const { member, wait, remove } = await setUp(t);
     const seen: string[] = [];
     await observe(member, {
@@ -293,6 +365,6 @@ for (const [method, enter] of Object.entries(recipes)) {
     for (let round = 0; round < 3; round++) await Promise.all([wait(), enter(member, 1n)]);
     await remove(1);
     await settle();
-    assert.deepEqual(seen, ["election/1 v1", "election/1 v2", "election/2 v2"]);
+    assert.deepEqual(seen, ["election/1 v1", "election/1 v2", "election/2 v1"]);
   });
 }

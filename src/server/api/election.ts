@@ -5,15 +5,7 @@ import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member } from "../core/index.ts";
 import { identify } from "./call-credentials.ts";
 import { reportWrite } from "./call-writes.ts";
-import {
-  candidateKey,
-  createdAt,
-  enterQueue,
-  findAdopted,
-  oldestCandidate,
-  putOperation,
-  waitForTurn,
-} from "./candidates.ts";
+import { candidateKey, createdAt, oldestCandidate, putOperation, waitForTurn } from "./candidates.ts";
 
 const { DeleteRangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { CampaignResponse, LeaderKey, LeaderResponse, ProclaimResponse, ResignResponse } = v3electionpb;
@@ -26,17 +18,12 @@ export async function campaign(
 ): Promise<v3electionpb.CampaignResponse> {
   const identity = identify(member, call);
   const lease = await member.leases.forSession(request.lease, identity);
-  const key = candidateKey(request.name, lease);
-  const put = putOperation(key, { value: request.value, lease });
-  const entered = reportWrite(call, await member.kv.txn(enterQueue(key, { create: put, rewrite: put }), identity));
-  const adopted = findAdopted(entered);
-  const revision = adopted?.createRevision ?? entered.revision;
-  const leader = LeaderKey.create({ name: request.name, key, rev: BigInt(revision), lease });
-  if (adopted?.value.equals(request.value) === false)
-    await proclaimAs(member, { leader, call, identity }, request.value);
-  const electedAt = await waitForTurn(member, { name: request.name, key, revision, call, identity });
-  if (electedAt === undefined) throw etcdError("ElectionNotLeader");
-  return CampaignResponse.create({ header: member.header(entered.revision), leader });
+  const { name, value } = request;
+  const key = candidateKey(name, lease);
+  const turn = await waitForTurn(member, { name, key, lease, value, call, identity });
+  if (turn === undefined) throw etcdError("ElectionNotLeader");
+  const leader = LeaderKey.create({ name, key, rev: BigInt(turn.createRevision), lease });
+  return CampaignResponse.create({ header: member.header(turn.enteredAt), leader });
 }
 
 /** v3electionpb.Election/Proclaim: a leader changes its value. */

@@ -12,6 +12,7 @@ import { halfADeleteOnDisk } from "./half-a-delete-on-disk.ts";
 import { halfADeleteWatched } from "./half-a-delete-watched.ts";
 import { leaderCountsItselfEarly } from "./leader-counts-itself-early.ts";
 import { leaseEndsWithLeader } from "./lease-ends-with-leader.ts";
+import { lockMutants } from "./locks.ts";
 import { losesVote } from "./loses-vote.ts";
 import type { Mutant } from "./mutant.ts";
 import { namesOfParents } from "./names-of-parents.ts";
@@ -91,4 +92,5 @@ export const allMutants: readonly Mutant[] = [
   rangesWithoutClient,
   ...proxyMutants,
   ...oneRoundTripMutants,
+  ...lockMutants,
 ];

@@ -6,8 +6,8 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
   {
     name: "a cancelled Lock deletes the key that a repeated call has adopted",
     file: "src/server/api/candidates.ts",
-    find: "success: [rewrite] }",
-    replace: "success: [] }",
+    find: "isUsable ? entered : await enter(true)",
+    replace: "entered",
   },
   {
     name: "a write with an unknown outcome is repeated",

@@ -21,7 +21,10 @@ export function openCall(headers: Readonly<Record<string, string>> = {}) {
     receivedBytes: 0,
     deadlineMs: undefined,
     isCancelled: false,
-    onCancel: (listener: (reason: CancelReason) => void) => void cancels.push(listener),
+    onCancel(listener: (reason: CancelReason) => void): void {
+      if (call.isCancelled) listener("client");
+      else cancels.push(listener);
+    },
     onOver: (listener: () => void) => void overs.push(listener),
     onClosed: (listener: () => void) => void overs.push(listener),
     abort: (error: unknown) => void aborted.push(error),
