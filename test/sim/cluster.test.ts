@@ -54,7 +54,7 @@ test("clusters repair the damaged files of a minority", async () => {
 
 test("clusters with damage on any number of members return, or print a remedy that works", async () => {
   // Add `--disaster` to replay one.
-  const reports = await passingRuns([1, 2, 6, 10, 11, 22, 63, 133, 166, 582683072, 700000114, 700000125], {
+  const reports = await passingRuns([1, 2, 6, 10, 11, 22, 63, 133, 166, 401, 582683072, 700000114, 700000125], {
     isDisaster: true,
   });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));

@@ -14,7 +14,7 @@ const doubts: Readonly<Record<KeyDoubt, string>> = {
   outdated: "may be outdated or deleted",
   unverified: "cannot be verified, and may be damaged, outdated or deleted",
   corrected: "is from a block in which one bit was corrected",
-  replayed: "may have been changed by a log entry that depends on lost data",
+  replayed: "may have been created or changed by a log entry that depends on lost data",
 };
 
 export async function run(invocation: CliInvocation): Promise<void> {

@@ -1,4 +1,5 @@
 // Finds the newest record of each key in damaged segments, and copies those records to a new backend.
+import { crc32c } from "../../platform/base/index.ts";
 import {
   type Backend,
   type DatabaseRemains,
@@ -27,6 +28,8 @@ export interface RevisionGap {
 interface NewestRecord extends Revision, Pick<FoundRecord, "state" | "isTombstone"> {
   readonly segment: SegmentRemains;
   readonly lease: bigint;
+  /** Identifies the log entry that has written the record. Undefined for a tombstone and a lost value. */
+  readonly valueCrc: number | undefined;
 }
 
 export interface KeySurvey {
@@ -34,8 +37,6 @@ export interface KeySurvey {
   readonly newest: ReadonlyMap<Key, NewestRecord>;
   readonly gaps: readonly RevisionGap[];
   readonly revision: number;
-  /** A record of the highest revision. A tombstone has no value. */
-  readonly last: { readonly key: Key; readonly main: number; readonly value: Buffer | undefined } | undefined;
   readonly damagedFiles: ReadonlySet<string>;
 }
 
@@ -56,7 +57,6 @@ export async function surveyKeys({ segments, buckets }: DatabaseRemains, isUnbou
   const newest = new Map<Key, NewestRecord>();
   const gaps: { first: number; last: number }[] = [];
   const damagedFiles = new Set<string>();
-  let last: KeySurvey["last"];
   const compacted = buckets
     .get("meta")
     ?.filter(({ key }) => key.equals(scheduledCompactKey) || key.equals(finishedCompactKey));
@@ -80,8 +80,8 @@ export async function surveyKeys({ segments, buckets }: DatabaseRemains, isUnbou
       // `bumpRevision` writes a record without a key.
       if (record.start === record.end) continue;
       const { key, lease, value } = decodeKeyValue(record);
-      if (main > (last?.main ?? 0)) last = { key, main, value: isTombstone ? undefined : value };
-      const found = { main, sub, state, isTombstone, lease, segment };
+      const valueCrc = isTombstone || state === "lost" ? undefined : crc32c(0, value);
+      const found = { main, sub, state, isTombstone, lease, valueCrc, segment };
       if (!newest.has(key) || compareRecords(found, newest.get(key)!) > 0) newest.set(key, found);
     }
   }
@@ -89,7 +89,6 @@ export async function surveyKeys({ segments, buckets }: DatabaseRemains, isUnbou
     isUnbounded,
     newest,
     revision,
-    last,
     damagedFiles,
     gaps: isUnbounded ? [{ first: 0, last: Number.POSITIVE_INFINITY }] : gaps,
   };

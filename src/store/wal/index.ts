@@ -8,7 +8,7 @@ export { newestSnapshot } from "./newest-snapshot.ts";
 export { type InspectedWal, inspectWal, openWal } from "./open-wal.ts";
 export { readCommitted } from "./read-committed.ts";
 export { type ReadableLog, readPastDamage } from "./read-past-damage.ts";
-export { readLogRemains } from "./read-remains.ts";
+export { type LogRemains, readLogRemains } from "./read-remains.ts";
 export type { SnapshotSave } from "./snapshot-file.ts";
 export { SnapshotFiles } from "./snapshot-file.ts";
 export { restoreTerm } from "./snapshot-mark.ts";

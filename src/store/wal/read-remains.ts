@@ -1,4 +1,4 @@
-// Collects what a salvage can use of a WAL beyond its first gap.
+// Collects what a salvage can use of a WAL, before and after its gaps.
 import type { Clock, Disk } from "../../platform/base/index.ts";
 import type { Entry } from "../../raft/index.ts";
 import { type RecordView, recordTypes } from "./frame.ts";
@@ -7,11 +7,13 @@ import { listSegments } from "./segments.ts";
 import { isRestoreVote, restoreTerm } from "./snapshot-mark.ts";
 import { walkDamaged } from "./walk-damaged.ts";
 
-interface LogRemains {
+export interface LogRemains {
   /** In the order of their indexes, which may have gaps. */
   readonly entries: readonly Entry[];
-  /** The number of entries at the end that no damage follows. */
-  readonly tailLength: number;
+  /** The entries before which others may be missing. */
+  readonly afterGaps: ReadonlySet<Entry>;
+  /** Entries may be missing after the last one. */
+  readonly endsInGap: boolean;
   /** The member's data began with a restore, so the entries alone do not give it. */
   readonly isRestored: boolean;
 }
@@ -19,10 +21,11 @@ interface LogRemains {
 /** @throws {WalMissingError} */
 export async function readLogRemains(
   disk: Disk,
-  { dir, clock, afterIndex }: { readonly dir: string; readonly clock: Clock; readonly afterIndex: number },
+  { dir, clock }: { readonly dir: string; readonly clock: Clock },
 ): Promise<LogRemains> {
   const entries: Entry[] = [];
-  let tailStart = 0;
+  const afterGaps = new Set<Entry>();
+  let endsInGap = false;
   let isRestored = false;
   const visit = ({ type, bytes, dataStart, dataEnd }: RecordView): undefined => {
     if (type === recordTypes.hardState) isRestored ||= isRestoreVote(readHardState(bytes, dataStart, dataEnd));
@@ -31,14 +34,15 @@ export async function readLogRemains(
     else {
       const entry = readEntry(bytes, dataStart, dataEnd);
       while ((entries.at(-1)?.index ?? 0) >= Math.max(1, entry.index)) entries.pop();
-      if (entries.at(-1)?.index !== entry.index - 1 || tailStart > entries.length) tailStart = entries.length;
-      if (entry.index > afterIndex) entries.push(entry);
+      if (endsInGap || (entries.at(-1)?.index ?? 0) !== entry.index - 1) afterGaps.add(entry);
+      endsInGap = false;
+      entries.push(entry);
     }
   };
   const onGap = (): void => {
-    tailStart = entries.length;
+    endsInGap = true;
   };
   const segments = await listSegments(disk, dir);
   await Array.fromAsync(walkDamaged(disk, { segments, clock, visit, onGap, expectsMore: () => true, doubtsEnd: true }));
-  return { entries, tailLength: entries.length - tailStart, isRestored };
+  return { entries, afterGaps, endsInGap, isRestored };
 }

@@ -8,18 +8,10 @@ import { describeWrites, selectKeys } from "./entry-writes.ts";
 /** The buckets that can decide the effect of an entry on keys. */
 const decisiveBuckets = ["alarm", "auth", "authRoles", "authUsers", "cluster", "lease"] as const;
 
-export interface AffectedKeys {
-  /** The number of entries before the first such entry. */
-  readonly exactLength: number;
-  /** The keys that such entries may have written or deleted, in any branch. */
-  readonly affected: ReadonlySet<Key>;
-  /** Those among them that a doubtful branch writes, and that no record or unconditional put shows to exist. */
-  readonly unproven: ReadonlySet<Key>;
-}
-
-export function findAffectedKeys({ database, survey, entries, contiguousLength }: SalvageSource): AffectedKeys {
-  const [proven, doubted] = [new Set(survey.newest.keys()), new Set<Key>()];
-  const [known, damaged, affected] = [new Set<Key>(), new Set<Key>(), new Set<Key>()];
+/** Returns the keys that such entries may have written or deleted, in any branch. */
+export function findAffectedKeys(source: SalvageSource): ReadonlySet<Key> {
+  const { database, survey, entries, contiguousLength } = source;
+  const [known, damaged, affected] = [new Set<Key>(), new Set<Key>(), new Set(source.skippedKeys)];
   const leased = new Map<bigint, Set<Key>>();
   const add = (key: Key, lease: bigint): void => {
     known.add(key);
@@ -30,7 +22,6 @@ export function findAffectedKeys({ database, survey, entries, contiguousLength }
     if (state !== "verified") damaged.add(key);
   }
   let hasDiverged = survey.gaps.length > 0 || decisiveBuckets.some((name) => database.inexact.has(name));
-  let exactLength = entries.length;
   for (const [at, entry] of entries.entries()) {
     const { puts, deletes, ranges, compares, revoked } = describeWrites(entry);
     const valueReads = [
@@ -42,18 +33,10 @@ export function findAffectedKeys({ database, survey, entries, contiguousLength }
       valueReads.some((range) => selectKeys(damaged, range).length > 0) ||
       // A read of the history that a salvage drops fails its transaction.
       ranges.some(({ revision }) => revision !== 0n && revision < survey.revision);
-    for (const { key, lease, ignoreValue, ignoreLease } of puts) {
-      const name = key.toString("latin1");
-      add(name, lease);
-      if (ignoreValue || ignoreLease) continue;
-      if (compares.length === 0) proven.add(name);
-      // If a transaction compares only the key that it creates, the key has existed whichever branch it took.
-      if (hasDiverged && compares.some((one) => !one.key.equals(key) || one.rangeEnd.length > 0)) doubted.add(name);
-    }
+    for (const { key, lease } of puts) add(key.toString("latin1"), lease);
     if (!hasDiverged) continue;
-    exactLength = Math.min(exactLength, at);
     for (const key of [...puts, ...deletes].flatMap((range) => selectKeys(known, range))) affected.add(key);
     for (const key of leased.get(revoked ?? 0n) ?? []) affected.add(key);
   }
-  return { exactLength, affected, unproven: doubted.difference(proven) };
+  return affected;
 }

@@ -10,7 +10,7 @@ export interface EntryWrites {
   readonly deletes: readonly etcdserverpb.DeleteRangeRequest[];
   readonly ranges: readonly etcdserverpb.RangeRequest[];
   readonly compares: readonly etcdserverpb.Compare[];
-  readonly hasUser: boolean;
+  readonly header: etcdserverpb.RequestHeader | undefined;
   readonly granted: bigint | undefined;
   readonly revoked: bigint | undefined;
 }
@@ -25,7 +25,7 @@ export function describeWrites(entry: Entry): EntryWrites {
     deletes: deleteRange ? [deleteRange] : operations.flatMap(({ requestDeleteRange }) => requestDeleteRange ?? []),
     ranges: operations.flatMap(({ requestRange }) => requestRange ?? []),
     compares: txns.flatMap(({ compare }) => compare),
-    hasUser: Boolean(header?.username),
+    header,
     granted: leaseGrant?.id,
     revoked: leaseRevoke?.id,
   };

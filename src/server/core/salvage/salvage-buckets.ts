@@ -68,9 +68,9 @@ export async function settleAuth(
   { database, lacksEntries, tail = [] }: SalvageSource,
   into: Backend,
 ): Promise<SalvagedAuth> {
-  // Clients that all write without a user after the last gap show that no lost entry has enabled authentication.
+  // Clients that all write without a user at the end of the log show that no lost entry has enabled authentication.
   const writes = tail.map(describeWrites);
-  const isAnonymous = writes.some(({ puts }) => puts.length > 0) && !writes.some(({ hasUser }) => hasUser);
+  const isAnonymous = writes.some(({ puts }) => puts.length > 0) && !writes.some(({ header }) => header?.username);
   const isUnknown = database.inexact.has("auth") || (lacksEntries && database.damage.length > 0 && !isAnonymous);
   const isEnabled = (await into.get("auth", authEnabledKey))?.[0] === 1;
   // The replay of an entry that enables authentication fails if the user root is lost.

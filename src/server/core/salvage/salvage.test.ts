@@ -12,7 +12,7 @@ import { openSimulatedBackend } from "../../../store/backend/testing/simulated-b
 import { openStore } from "../../../store/mvcc/index.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
 import { compactAll, readKeys } from "../../../store/mvcc/testing/stored-keys.ts";
-import { createWal } from "../../../store/wal/index.ts";
+import { createWal, readLogRemains } from "../../../store/wal/index.ts";
 import { etcdserverpb as pb } from "../../../wire/protobuf/index.ts";
 import { replayEntries } from "../state-machine/replay.ts";
 import { salvage } from "./salvage.ts";
@@ -92,6 +92,10 @@ async function run(disk: Disk) {
 function drawRequests(random: SeededRandom, hasAuth: boolean) {
   const model = new Map<string, string>();
   const leased = new Set<string>();
+  /** The index of the entry that has last changed each key, and whether its effect depends on no other data. */
+  const lastWrites = new Map<string, { readonly index: number; readonly isPlain: boolean }>();
+  const note = (key: string, isPlain: boolean): void =>
+    void lastWrites.set(key, { index: requests.length + 1, isPlain });
   const grant = { leaseGrant: pb.LeaseGrantRequest.create({ id: 7n, ttl: 60n }) };
   const requests: Request[] = [grant];
   if (hasAuth)
@@ -105,7 +109,7 @@ function drawRequests(random: SeededRandom, hasAuth: boolean) {
     const [key, other, value, kind] = [drawKey(), drawKey(), `${n}`.padEnd(random.below(2_000), "v"), random.below(20)];
     if (kind === 0) {
       requests.push({ leaseRevoke: pb.LeaseRevokeRequest.create({ id: 7n }) }, grant);
-      for (const name of leased) model.delete(name);
+      for (const name of leased) if (model.delete(name)) note(name, false);
     } else if (kind < 4) {
       requests.push({
         deleteRange: pb.DeleteRangeRequest.create({
@@ -114,6 +118,7 @@ function drawRequests(random: SeededRandom, hasAuth: boolean) {
         }),
       });
       model.delete(key);
+      note(key, true);
     } else if (kind === 4) {
       requests.push({ put: put(key, "", { ignoreValue: true, ignoreLease: true }) });
     } else if (kind < 7) {
@@ -124,10 +129,11 @@ function drawRequests(random: SeededRandom, hasAuth: boolean) {
         kind < 10 && model.has(other) ? putIf([other, model.get(other)!], request, put("never", "")) : { put: request },
       );
       model.set(key, value);
+      note(key, requests.at(-1)!.put?.lease === 0n);
       leased[request.lease === 0n ? "delete" : "add"](key);
     }
   }
-  return { requests, values: Object.fromEntries(model) };
+  return { requests, values: Object.fromEntries(model), lastWrites };
 }
 
 function startsFrame(bytes: Buffer, offset: number): boolean {
@@ -176,28 +182,64 @@ async function damage(disk: MemoryDisk, random: SeededRandom): Promise<Disk> {
   return view as Disk;
 }
 
-test("after any damage, each key is right or listed, none is invented, and authentication is never silently disabled", async () => {
-  const counts = { right: 0, listed: 0 };
+/** Zeroes the WAL from the middle of the record that has this text, as a power failure does. */
+async function tearWal(disk: MemoryDisk, text: string): Promise<void> {
+  const [path, file] = [...disk.walk(dirs.wal)].findLast(([name]) => name.endsWith(".wal"))!;
+  const bytes = await disk.readFile(path);
+  const sector = (bytes.indexOf(text) + 1_024) & ~511;
+  file.damage(Buffer.alloc(bytes.length - sector), sector);
+}
+
+async function haveSameSegments(original: MemoryDisk, damaged: Disk): Promise<boolean> {
+  for (const [path] of original.walk(dirs.store)) {
+    const bytes = path.endsWith(".seg") ? await damaged.readFile(path).catch(() => Buffer.alloc(0)) : undefined;
+    if (bytes?.equals(await original.readFile(path)) === false) return false;
+  }
+  return true;
+}
+
+const torn: Request = { put: put("torn", "TORN".repeat(500)) };
+
+async function removeFiles(disk: MemoryDisk, pattern: RegExp): Promise<void> {
+  for (const [path] of [...disk.walk(dirs.store), ...disk.walk(dirs.wal)])
+    if (pattern.test(path)) await disk.remove(path);
+}
+
+test("after any damage, all that is provable is kept, other keys are right or listed, and authentication is never silently disabled", async () => {
+  const counts = { right: 0, listed: 0, provable: 0 };
   for (let seed = testSeed; seed < testSeed + byTier({ gate: 6, full: 100 }); seed++) {
     const random = new SeededRandom(seed);
     const hasAuth = seed % 2 === 0;
-    const { requests, values } = drawRequests(random, hasAuth);
-    const disk = await writeMember(requests, {
-      applied: requests.length - random.below(30),
-      isRestored: seed % 5 > 0,
-      isReceived: seed % 3 === 0,
-    });
+    const { requests, values, lastWrites } = drawRequests(random, hasAuth);
+    const applied = requests.length - random.below(30);
+    const options = { applied, isRestored: seed % 5 > 0, isReceived: seed % 3 === 0 };
+    const [disk, tornDisk] = [await writeMember(requests, options), await writeMember([...requests, torn], options)];
+    await tearWal(tornDisk, "TORN");
     const intact = await run(disk);
     assert.deepEqual([intact.values, intact.lostKeys, intact.uncertainKeys, intact.warnings], [values, [], [], []]);
     for (let round = 0; round < 30; round++) {
-      const found = await run(await damage(disk.crashed({ unsynced: "lost" }), random));
+      const crash = (): MemoryDisk => (round % 3 === 0 ? tornDisk : disk).crashed({ unsynced: "lost" });
+      const damaged = await damage(crash(), random);
+      const found = await run(damaged);
       const context = `seed ${seed}, round ${round}`;
       assert.notEqual(found.auth, hasAuth ? "disabled" : "enabled", context);
+      const { entries } = await readLogRemains(damaged, { ...deps, dir: dirs.wal });
+      const readable = new Set(entries.map(({ index }) => index));
+      const areSegmentsIntact = await haveSameSegments(crash(), damaged);
+      for (const [key, { index, isPlain }] of lastWrites) {
+        // The first request has index 2. The segments cannot prove a delete, as a compaction drops its tombstone.
+        const isProvable = index > applied + 1 ? readable.has(index) : areSegmentsIntact && key in values;
+        if (!isPlain || !isProvable) continue;
+        assert.ok(found.values[key] === values[key], `${context}: the write of ${key} at index ${index} is discarded`);
+        counts.provable++;
+      }
       for (const key of Object.keys({ ...values, ...found.values })) {
         assert.doesNotMatch(found.values[key] ?? "", /salvage/, context);
-        // Nothing shows a flipped bit in a key that no checksum covers.
-        const isUnverified = found.uncertainKeys.some((one) => one.key === key && one.reason === "unverified");
-        assert.ok(/^k[1-4]\d$/.test(key) || (isUnverified && key !== "never"), `${context}: ${key} is invented`);
+        // Nothing shows a flipped bit in a key that no checksum covers. A transaction may compare a lost value.
+        const { reason } = found.uncertainKeys.find((one) => one.key === key) ?? {};
+        const isExcused =
+          key === "never" ? !areSegmentsIntact || readable.size <= requests.length : reason === "unverified";
+        assert.ok(/^k[1-4]\d$/.test(key) || isExcused, `${context}: ${key} is invented`);
         const isListed =
           key in found.values
             ? found.uncertainKeys.some((one) => one.key === key)
@@ -207,7 +249,10 @@ test("after any damage, each key is right or listed, none is invented, and authe
       }
     }
   }
-  assert.ok(counts.right > counts.listed && counts.listed > 0, JSON.stringify(counts));
+  assert.ok(
+    Object.values(counts).every((count) => count > 500),
+    JSON.stringify(counts),
+  );
 });
 
 test("a lost value is named with the transaction that compares it, unless the WAL is complete", async () => {
@@ -253,7 +298,7 @@ test("no entry is applied twice if the segments are ahead of LevelDB", async () 
   const requests = [{ put: put("a", "1") }, putIf(["a", "1"], put("a", "2"), put("never", "")), { put: put("a", "3") }];
   for (const applied of [1, 2, 3]) {
     const disk = await writeMember(requests, { applied });
-    for (const [path] of [...disk.walk(dirs.store)]) if (path.endsWith(".log")) await disk.remove(path);
+    await removeFiles(disk, /\.log$/);
     const { values, revision } = await run(disk);
     assert.deepEqual([values, revision], [{ a: "3" }, 4]);
   }
@@ -276,4 +321,107 @@ test("without a backend, a gap may hide that authentication was enabled, unless 
     [...disk.walk(dirs.wal)][0]![1].damage(Buffer.alloc(4_096), 4_096);
     assert.equal((await run(disk)).auth, username === "" ? "disabled" : "lost");
   }
+});
+
+const anonymous = (request: Request): Request => ({ header: pb.RequestHeader.create({ id: 1n }), ...request });
+
+/** Damages LevelDB's log, so that it is unknown which entries the segments have. */
+function damageLevelLog(disk: MemoryDisk): void {
+  [...disk.walk(dirs.store)].findLast(([path]) => path.endsWith(".log"))![1].damage(Buffer.of(0x55, 0xaa), 40);
+}
+
+test("the writes before a torn end are kept and applied once, whatever LevelDB has lost", async () => {
+  const requests = [
+    { put: put("a", "1") },
+    { put: put("gone", "1") },
+    putIf(["a", "1"], put("a", "2"), put("never", "")),
+    { put: put("b", "1") },
+    { deleteRange: pb.DeleteRangeRequest.create({ key: Buffer.from("gone") }) },
+    putIf(["a", "2"], put("c", "1"), put("never", "")),
+    // These two fit records that earlier entries have written.
+    { put: put("b", "1") },
+    { leaseRevoke: pb.LeaseRevokeRequest.create({ id: 7n }) },
+    { put: put("a", "3") },
+  ].map(anonymous);
+  for (const isRestored of [false, true]) {
+    for (const harm of [damageLevelLog, (disk: MemoryDisk) => removeFiles(disk, /\.log$/)]) {
+      for (let applied = 1; applied <= requests.length; applied++) {
+        const disk = await writeMember([...requests, torn], { applied, isRestored });
+        await tearWal(disk, "TORN");
+        await harm(disk);
+        const { values, revision, uncertainKeys } = await run(disk);
+        const expected = [{ a: "3", b: "1", c: "1" }, 9, 3];
+        assert.deepEqual([values, revision, uncertainKeys.length], expected, `${applied} applied, ${isRestored}`);
+      }
+    }
+  }
+});
+
+test("a write that damaged segments lack is taken from the WAL, and a transaction's key is listed", async () => {
+  const requests = [{ put: put("a", "FIRST") }, putIf(["a", "FIRST"], put("b", "SECOND")), { put: put("c", "3") }];
+  const disk = await writeMember(requests);
+  await removeFiles(disk, /\.log$/);
+  const [path, file] = [...disk.walk(dirs.store)].find(([name]) => name.endsWith(".seg"))!;
+  file.damage(Buffer.alloc((await disk.readFile(path)).indexOf("SECOND")), 0);
+  const { values, lostKeys } = await run(disk);
+  assert.deepEqual([values, lostKeys], [{ a: "FIRST", c: "3" }, ["b"]]);
+});
+
+test("an entry before a gap does not replace what the segments have from that gap", async () => {
+  const requests = [{ put: put("b", "1") }, { put: put("a", "old") }, torn, { put: put("a", "new") }];
+  for (const isRestored of [false, true]) {
+    const disk = await writeMember(requests, { isRestored });
+    await tearWal(disk, "TORN");
+    await removeFiles(disk, /\.log$/);
+    assert.deepEqual((await run(disk)).values, { a: "new", b: "1", torn: "TORN".repeat(500) });
+  }
+});
+
+test("a damaged newest record is not mistaken for a write from the torn end", async () => {
+  const requests = [{ put: put("a", "1") }, { put: put("KEY", "VALUE") }, putIf(["a", "1"], put("b", "1")), torn];
+  for (const text of ["KEY", "VALUE"]) {
+    const disk = await writeMember(requests, { applied: 2 });
+    await tearWal(disk, "TORN");
+    await removeFiles(disk, /\.log$/);
+    const [path, file] = [...disk.walk(dirs.store)].find(([name]) => name.endsWith(".seg"))!;
+    file.damage(Buffer.from("?"), (await disk.readFile(path)).indexOf(text));
+    assert.partialDeepStrictEqual((await run(disk)).values, { a: "1", KEY: "VALUE", b: "1" }, text);
+  }
+});
+
+test("only a WAL that may lack entries makes the keys uncertain", async () => {
+  const disk = await writeMember([{ put: put("a", "1") }, { put: put("b", "1") }, torn], { applied: 1 });
+  const intact = await run(disk);
+  assert.deepEqual([intact.keys, intact.uncertainKeys, intact.lostRevisions, intact.warnings], [3, [], [], []]);
+  await tearWal(disk, "TORN");
+  const { values, uncertainKeys, lostRevisions } = await run(disk);
+  assert.deepEqual([values, uncertainKeys.length, lostRevisions.length], [{ a: "1", b: "1" }, 2, 1]);
+});
+
+test("a gap at the end may hide that authentication was enabled, unless the backend ends before it", async () => {
+  const requests = [{ put: put("a", "1") }, { put: put("b", "1") }, torn].map(anonymous);
+  for (const [applied, auth] of ["lost", "disabled", "lost", "lost"].entries()) {
+    const disk = await writeMember(requests, { applied, isRestored: false });
+    await tearWal(disk, "TORN");
+    damageLevelLog(disk);
+    assert.equal((await run(disk)).auth, auth, `${applied} applied`);
+  }
+});
+
+test("a key that a transaction creates is kept, and is listed only if its replay depends on lost data", async () => {
+  const large = "x".repeat(20_000);
+  const requests = [
+    { put: put("a", large) },
+    { put: put("b", "1") },
+    putIf(["b", "1"], put("exact", "1")),
+    putIf(["a", large], put("b", "2")),
+    putIf(["exact", "1"], put("doubtful", "1")),
+  ];
+  const disk = await writeMember(requests, { applied: 1 });
+  new Map(disk.walk(dirs.store)).get("/store/000001.seg")!.damage(Buffer.alloc(512), 5_000);
+  const { values, lostKeys, uncertainKeys } = await run(disk);
+  assert.deepEqual(
+    [values, lostKeys, uncertainKeys.map(({ key }) => key)],
+    [{ b: "1", exact: "1", doubtful: "1" }, ["a"], ["b", "doubtful"]],
+  );
 });

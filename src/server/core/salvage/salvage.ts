@@ -12,7 +12,7 @@ import {
   type Store,
 } from "../../../store/mvcc/index.ts";
 import { replayEntries } from "../state-machine/replay.ts";
-import { type AffectedKeys, findAffectedKeys } from "./affected-keys.ts";
+import { findAffectedKeys } from "./affected-keys.ts";
 import { chooseSource, type SalvageLocation, type SalvageSource } from "./choose-source.ts";
 import { describeWrites } from "./entry-writes.ts";
 import { copyBuckets, type SalvagedAuth, settleAuth } from "./salvage-buckets.ts";
@@ -62,9 +62,7 @@ export async function salvage(options: SalvageOptions): Promise<SalvageReport> {
   // Entries are renumbered, as there may be a gap among them.
   const entries = source.entries.map((entry, at) => ({ ...entry, index: database.position.index + 1 + at }));
   const deps = { ...options, identity: { memberId: 0n, clusterId: 0n }, metrics: new Metrics().etcd };
-  const { exactLength, ...keys } = findAffectedKeys(source);
-  const exact = await replayEntries({ backend, entries: entries.slice(0, exactLength) }, deps);
-  const replayed = await replayEntries({ backend, entries: entries.slice(exactLength) }, deps);
+  const replayed = await replayEntries({ backend, entries }, deps);
   // A WAL whose last records are zeroed looks complete.
   const lacksEntries = source.lacksEntries || replayed.revision < source.revision;
   for (const { key } of (await Array.fromAsync(backend.entries("alarm"))).flat()) backend.delete("alarm", key);
@@ -78,7 +76,7 @@ export async function salvage(options: SalvageOptions): Promise<SalvageReport> {
   }
   const store = await openStore({ backend, clock, compactionPauseMs: 0 });
   try {
-    const lists = await settleKeys(store, { ...keys, source, lostRevisions, exactRevision: exact.revision });
+    const lists = await settleKeys(store, { source, lostRevisions });
     await backend.commit({ sync: true });
     return { revision: store.currentRevision, keys: store.keyCount, ...lists, lostRevisions, auth, warnings };
   } finally {
@@ -86,17 +84,10 @@ export async function salvage(options: SalvageOptions): Promise<SalvageReport> {
   }
 }
 
-interface Replay extends Pick<AffectedKeys, "affected" | "unproven"> {
-  readonly source: SalvageSource;
-  readonly lostRevisions: readonly RevisionGap[];
-  /** The entries up to this revision have had the same effect as in the cluster. */
-  readonly exactRevision: number;
-}
-
-/** Lists the keys that cannot be shown to be right, and deletes those whose value or existence is unknown. */
+/** Lists the keys that cannot be shown to be right, and deletes those whose value is lost. */
 async function settleKeys(
   store: Store,
-  { source, lostRevisions, exactRevision, affected, unproven }: Replay,
+  { source, lostRevisions }: { readonly source: SalvageSource; readonly lostRevisions: readonly RevisionGap[] },
 ): Promise<Pick<SalvageReport, "lostKeys" | "uncertainKeys">> {
   const lastLost = lostRevisions.reduce((highest, { last }) => Math.max(highest, last), 0);
   const doubts = new Map<Key, KeyDoubt>();
@@ -108,7 +99,7 @@ async function settleKeys(
     else if (!isTombstone && main <= lastLost) doubts.set(key, "outdated");
     else if (state === "corrected") doubts.set(key, state);
   }
-  for (const key of affected) if (doubts.get(key) !== "unverified") doubts.set(key, "replayed");
+  for (const key of findAffectedKeys(source)) if (doubts.get(key) !== "unverified") doubts.set(key, "replayed");
   for (const { key } of source.entries.values().flatMap((entry) => describeWrites(entry).puts)) {
     const now = store.state(key.toString("latin1"));
     if (typeof now === "object" && now.modRevision <= lastLost) doubts.getOrInsert(key.toString("latin1"), "outdated");
@@ -117,13 +108,7 @@ async function settleKeys(
   const uncertainKeys: { key: Key; reason: KeyDoubt }[] = [];
   for (const [key, reason] of doubts) {
     const payload = await store.whenLoaded(() => store.at(key, store.currentRevision));
-    const found = payload && decodeKeyValue(payload);
-    if (
-      found === undefined ||
-      lostValue.equals(found.value) ||
-      (unproven.has(key) && found.createRevision > exactRevision)
-    )
-      lostKeys.push(key);
+    if (payload === undefined || lostValue.equals(decodeKeyValue(payload).value)) lostKeys.push(key);
     else uncertainKeys.push({ key, reason });
   }
   const txn = store.write();
