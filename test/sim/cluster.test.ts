@@ -54,10 +54,16 @@ test("clusters repair the damaged files of a minority", async () => {
 
 test("clusters with damage on any number of members return, or print a remedy that works", async () => {
   // Add `--disaster` to replay one.
-  const reports = await passingRuns([1, 2, 6, 10, 11, 22, 63, 133, 166, 401, 582683072, 700000114, 700000125], {
+  const reports = await passingRuns([1, 2, 6, 10, 11, 22, 63, 133, 166, 582683072, 700000114, 700000125], {
     isDisaster: true,
   });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
-  for (const kind of ["remedy: touch", "remedy: snapshot salvage", "remedy: restore a backup", "site-wide power cut"])
+  for (const kind of ["remedy: touch", "remedy: snapshot salvage", "site-wide power cut"])
     assert.ok(seen.has(kind), `no run has "${kind}"`);
+});
+
+test("a cluster that has lost all its data is restored from a backup", async () => {
+  for (const { seed, faults } of await passingRuns([1, 2], { isDisaster: true, losesAllData: true })) {
+    assert.ok(faults.has("remedy: restore a backup"), `seed ${seed}`);
+  }
 });

@@ -13,9 +13,9 @@ const minutes = 0.5;
 /** Simulates a cluster with each seed. @throws {AssertionError} At the first that fails a check. */
 export async function passingRuns(
   seeds: readonly number[],
-  { damagesData = false, isDisaster = false, hasProxies = false } = {},
+  options: { damagesData?: boolean; isDisaster?: boolean; losesAllData?: boolean; hasProxies?: boolean } = {},
 ): Promise<RunReport[]> {
-  const worker = new Worker(import.meta.filename, { workerData: { seeds, damagesData, isDisaster, hasProxies } });
+  const worker = new Worker(import.meta.filename, { workerData: { seeds, ...options } });
   const [reports] = await once(worker, "message");
   return reports;
 }
@@ -24,7 +24,9 @@ if (parentPort !== null) {
   const Simulation = workerData.hasProxies ? ProxyRun : workerData.isDisaster ? DisasterRun : SimulatedCluster;
   const reports: RunReport[] = [];
   for (const seed of workerData.seeds as number[]) {
-    const report = await new Simulation({ seed, minutes, damagesData: workerData.damagesData }).run();
+    const { damagesData = false, losesAllData = false } = workerData;
+    const options = { seed, minutes, damagesData, losesAllData };
+    const report = await new Simulation(options).run();
     assert.equal(report.failure, undefined, describeFailure(report));
     reports.push(report);
   }

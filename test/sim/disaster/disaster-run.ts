@@ -6,7 +6,7 @@ import { Nemesis } from "../cluster/nemesis.ts";
 import type { RunOptions, RunReport } from "../cluster/simulated-cluster.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
-import { cutPower, damageSome, failReads } from "./disk-faults.ts";
+import { cutPower, damageSome, destroyAll, failReads } from "./disk-faults.ts";
 import { Ledger } from "./ledger.ts";
 import { Operator } from "./operator.ts";
 import { salvageAndRestore } from "./salvage.ts";
@@ -18,13 +18,18 @@ const faultsMs = 7_500;
 /** Each member may need a command of its own. */
 const remediesMax = 6;
 
+interface DisasterOptions extends RunOptions {
+  /** The first damage is the loss of all data. @default false */
+  readonly losesAllData?: boolean;
+}
+
 export class DisasterRun {
-  readonly #options: RunOptions;
+  readonly #options: DisasterOptions;
   readonly #site: Site;
   readonly #ledger: Ledger;
   readonly #operator: Operator;
 
-  constructor(options: RunOptions) {
+  constructor(options: DisasterOptions) {
     this.#options = options;
     this.#site = new Site(options.seed, options.print);
     this.#ledger = new Ledger(this.#site);
@@ -59,7 +64,8 @@ export class DisasterRun {
     await this.#causeFaults({ isDamaging: false, durationMs: faultsMs });
     await this.#requireReturn("transient errors leave no outage");
     for (let spentMs = faultsMs; spentMs < this.#options.minutes * 60_000; spentMs += faultsMs) {
-      await this.#beginOperation();
+      if (this.#options.losesAllData && spentMs === faultsMs) await destroyAll(site);
+      else await this.#beginOperation();
       await this.#causeFaults({ isDamaging: true, durationMs: between(site.random, [1, 2 * faultsMs]) });
       for (let remedies = 0; !(await this.#returns()); remedies++) {
         if (remedies === remediesMax) throw new SimulationFailure("remedies work", this.#operator.describe());

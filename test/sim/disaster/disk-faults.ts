@@ -44,6 +44,19 @@ export async function cutPower(site: Site, { isDamaging }: { readonly isDamaging
   for (const machine of machines) loop.after(between(random, [10, 3_000]), () => machine.switchOn());
 }
 
+/** Overwrites the WAL and the backend of every machine. Random damage hardly ever leaves nothing to salvage. */
+export async function destroyAll({ random, machines, loop, trace }: Site): Promise<void> {
+  for (const machine of machines) machine.crash("machine");
+  await loop.sleep(1);
+  for (const machine of machines) {
+    machine.isDamaged = true;
+    for (const [, file] of [dirs.wal, dirs.store].flatMap((dir) => [...machine.disks.files.walk(dir)])) {
+      file.damage(random.bytes(file.syncedBytes), 0);
+    }
+  }
+  trace.add("fault: all data is overwritten");
+}
+
 function appendGarbage(machine: Machine, { random, trace, count }: Site): void {
   const segments = [...machine.disks.files.walk(dirs.wal)].filter(([path]) => path.endsWith(".wal"));
   const file = segments.sort(([a], [b]) => (a < b ? -1 : 1)).at(-1)?.[1];
