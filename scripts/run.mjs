@@ -5,6 +5,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { nodeFlags } from "../src/platform/base/node-flags.mjs";
 
@@ -60,13 +61,24 @@ function step(command, args) {
   if (result.status !== 0) process.exit(result.status ?? 1);
 }
 
-/** Runs in the foreground and forwards signals, so that `npm start` exits as the program itself does. */
-function foreground(command, args) {
-  const child = spawn(command, args, { cwd: process.env.INIT_CWD ?? root, stdio: "inherit" });
+const callerDirectory = process.env.INIT_CWD ?? root;
+
+/**
+ * Runs in the foreground and forwards signals, so that `npm start` exits as the program itself does.
+ * @param formatLine - turns a line of its standard error into the lines to print
+ */
+function foreground(command, args, formatLine) {
+  const stdio = ["inherit", "inherit", formatLine ? "pipe" : "inherit"];
+  const child = spawn(command, args, { cwd: callerDirectory, stdio });
+  if (formatLine) {
+    createInterface({ input: child.stderr }).on("line", (line) => {
+      for (const shown of formatLine(line)) console.error(shown);
+    });
+  }
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
   // Without a listener, this Node would open its debugger.
   process.on("SIGUSR1", () => {});
-  child.on("exit", (code, signal) => process.exit(code ?? (signal === "SIGINT" ? 130 : 143)));
+  child.on("close", (code, signal) => process.exit(code ?? (signal === "SIGINT" ? 130 : 143)));
 }
 
 const bin = (name) => join(root, "node_modules", ".bin", name);
@@ -86,9 +98,13 @@ const lacksSdNotify = !existsSync(join(root, "node_modules", "sd-notify"));
 install({ isForced: lacksSdNotify && ["package", "image", "release"].includes(task) });
 const node = nodeBinary();
 switch (task) {
-  case "start":
-    foreground(node, [...nodeFlags, "--", join(root, "src/bin/etcd.ts"), ...args]);
+  case "start": {
+    const { createTerminalLog, isLogConfigured } = await import("./terminal-log.mjs");
+    const isBrief = process.stderr.isTTY && !isLogConfigured(args, process.env);
+    const formatLine = isBrief ? createTerminalLog(callerDirectory) : undefined;
+    foreground(node, [...nodeFlags, "--", join(root, "src/bin/etcd.ts"), ...args], formatLine);
     break;
+  }
   case "test":
     step(node, ["scripts/test/run.ts", args.length === 0 ? "quick" : "files", ...args]);
     break;
