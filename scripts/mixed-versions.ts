@@ -25,6 +25,6 @@ if (runs.length === 0) throw new Error(`Cannot run --suite ${values.suite}: no s
 
 const steps = new Steps();
 for (const { version, files } of runs) {
-  await steps.run(`with upstream ${version}`, () => runFiles(files, { env: prepareUpstream(version) }));
+  await steps.run(`with upstream ${version}`, (tests) => runFiles(files, { env: prepareUpstream(version), tests }));
 }
 if (!steps.report()) process.exitCode = 1;

@@ -1,5 +1,6 @@
 // The repository as a dependency: npm installs it from a tarball and from git, in clean directories outside the
 // checkout.
+// @reads tree
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";

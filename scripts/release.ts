@@ -25,6 +25,7 @@ import { type Staging, writeRelease } from "./release/release-directory.ts";
 import { repositoryTools, writeRepositories } from "./release/repositories.ts";
 import { type Artefact, formatSbom } from "./release/sbom.ts";
 import { SigningKey } from "./release/signing-key.ts";
+import { CachedChecks } from "./test/cached-checks.ts";
 import { CommitRecords } from "./test/commit-records.ts";
 import { listFullSteps } from "./test/full-steps.ts";
 
@@ -87,7 +88,9 @@ async function main(): Promise<void> {
   if (key !== undefined) requireTools(repositoryTools);
   await writeRelease({ root, target, key }, async (staging) => {
     console.log(`releasing ${version}, commit ${formatCommit(commit)}, maintainer ${maintainer}`);
-    const checks = formatCheckReport(new CommitRecords(root, staging.work), listFullSteps(staging.work));
+    const records = new CommitRecords(root, staging.work);
+    const cache = new CachedChecks({ root, commit: records, usesCache: true });
+    const checks = formatCheckReport(records, listFullSteps({ scratch: staging.work, checks: cache }));
     console.log(checks);
     await writeFile(join(staging.outDir, "CHECKS.txt"), checks);
     const dist = join(staging.work, "programs");

@@ -1,39 +1,47 @@
-// npm run test:all -- [--list | --report] [step ...]
+// npm run test:all -- [--list | --report | --no-cache] [step ...]
 //
-// Runs the named steps of the full tier, or else those that have not passed on this commit. See CONTRIBUTING.md.
-import { mkdtempDisposableSync } from "node:fs";
+// Runs the named steps of the full tier, or else those that have not passed on this commit. See
+// docs/testing/full-tier.md.
+import { mkdtempDisposableSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { CommitRecords, fullTierSeed, removeTestOverrides } from "./test/commit-records.ts";
+import { CachedChecks } from "./test/cached-checks.ts";
+import { CommitRecords, fullTierSeed } from "./test/commit-records.ts";
 import { listFullSteps } from "./test/full-steps.ts";
+import { removeUnlistedVariables } from "./test/inputs.ts";
+import { keptDirectory } from "./test/packages.ts";
 import { judgeRecorded, runRecorded } from "./test/recorded-steps.ts";
 import { checkStepNames } from "./test/steps.ts";
 
 const root = join(import.meta.dirname, "..");
 
 async function main(): Promise<boolean> {
-  const options = { list: { type: "boolean" }, report: { type: "boolean" } } as const;
+  const options = { list: { type: "boolean" }, report: { type: "boolean" }, "no-cache": { type: "boolean" } } as const;
   const { values, positionals: selected } = parseArgs({ options, allowPositionals: true });
   using scratch = mkdtempDisposableSync(join(tmpdir(), "etcd-full-tier-"));
-  const steps = listFullSteps(scratch.path);
+  const commit = new CommitRecords(root, scratch.path);
+  const usesCache = !values["no-cache"];
+  using checks = new CachedChecks({ root, commit, usesCache });
+  const steps = listFullSteps({ scratch: scratch.path, checks });
   checkStepNames(selected, Object.keys(steps));
   if (values.list) {
     console.log(Object.keys(steps).join("\n"));
     return true;
   }
-  removeTestOverrides();
+  removeUnlistedVariables(process.env);
   process.env.TEST_TIER = "full";
   process.env.TEST_SEED ??= fullTierSeed;
   // The module checks the variable when it is loaded.
   const { testSeed } = await import("../src/platform/base/testing/test-run.ts");
 
-  const commit = new CommitRecords(root, scratch.path);
   const title = `commit ${commit.label}, TEST_SEED=${testSeed}`;
   const records = commit.openFullTier(testSeed);
   if (!values.report) {
     console.log(`${title}: ${commit.describe()}`);
-    await runRecorded(steps, { records, selected, isUnchanged: commit.isUnchanged });
+    if (!usesCache) rmSync(keptDirectory, { recursive: true, force: true });
+    const due = usesCache || selected.length > 0 ? selected : Object.keys(steps);
+    await runRecorded(steps, { records, selected: due, isUnchanged: commit.isUnchanged });
   }
   const { isPassed, lines } = judgeRecorded(steps, { records, selected });
   console.log(["", title, ...lines].join("\n"));

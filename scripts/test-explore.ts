@@ -7,13 +7,14 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { allMutants } from "../test/sim/mutants/all.ts";
-import { CommitRecords, type explorationSteps, removeTestOverrides } from "./test/commit-records.ts";
+import { CommitRecords, type explorationSteps } from "./test/commit-records.ts";
+import { removeUnlistedVariables } from "./test/inputs.ts";
 import { runRecorded } from "./test/recorded-steps.ts";
 import { runFiles } from "./test/run-files.ts";
 import { checkStepNames, reportResults, succeeds } from "./test/steps.ts";
 import { findTestFiles } from "./test/tiers.ts";
 import { runWithin, type Search } from "./test/time-budget.ts";
-import { usesSeed } from "./test/weight.ts";
+import { isExplored } from "./test/weight.ts";
 
 type Round = () => Promise<boolean>;
 
@@ -47,8 +48,8 @@ function simulate(task: string, args: readonly string[]): Round {
 }
 
 function runWithNewSeed(files: readonly string[]): Promise<boolean> {
-  const env = { TEST_SEED: newSeed(), TEST_TIER: "full" };
-  console.log(`TEST_SEED=${env.TEST_SEED} TEST_TIER=full npm test -- ${files.join(" ")}`);
+  const env = { TEST_SEED: newSeed(), TEST_TIER: "explore" };
+  console.log(`TEST_SEED=${env.TEST_SEED} TEST_TIER=explore npm test -- ${files.join(" ")}`);
   return runFiles(files, { env });
 }
 
@@ -60,7 +61,7 @@ const simulations = [
   simulate("sim", [...clusterRuns, "--proxies"]),
   simulate("sim:replicas", ["--minutes", "0.25"]),
 ];
-const seededFiles = (): string[] => findTestFiles(root).filter((path) => usesSeed(root, path));
+const seededFiles = (): string[] => findTestFiles(root).filter((path) => isExplored(root, path));
 const mutantNames = allMutants.map(({ name }) => name);
 
 const searches: Readonly<Record<(typeof explorationSteps)[number], Search>> = {
@@ -82,7 +83,7 @@ async function main(): Promise<boolean> {
   }
   checkStepNames(positionals, Object.keys(searches));
   const selected = Object.entries(searches).filter(([name]) => positionals.length === 0 || positionals.includes(name));
-  removeTestOverrides();
+  removeUnlistedVariables(process.env);
   using scratch = mkdtempDisposableSync(join(tmpdir(), "etcd-exploration-"));
   const commit = new CommitRecords(root, scratch.path);
   console.log(`commit ${commit.label}: ${commit.describe()}`);

@@ -61,7 +61,7 @@ jobs:
       - *go
       - uses: mamba-org/setup-micromamba@v2
       - run: bash .ci/run --prepare
-      - run: npm run test:all -- ${{ matrix.step }}
+      - run: npm run test:all -- --no-cache ${{ matrix.step }}
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4
         with:

@@ -1,5 +1,6 @@
 // The Debian packages that an image contains parts of, for any architecture, from the archive of one release whatever
 // this machine runs.
+// @reads tree
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Architecture } from "../package/identity.ts";

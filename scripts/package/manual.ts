@@ -1,5 +1,6 @@
 // The manual as the packages and the tarball ship it: uncompressed and in the layout of the repository, so that its
 // relative links work.
+// @reads tree
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { directoryEntries } from "./entries.ts";

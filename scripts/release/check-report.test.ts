@@ -8,7 +8,7 @@ import { formatCheckReport } from "./check-report.ts";
 import { createRepository } from "./testing-repository.ts";
 
 const steps = { lint: async () => true, units: async () => true };
-const passed = { isPassed: true, seconds: 60, tests: { ran: [], skipped: [] } };
+const passed = { isPassed: true, seconds: 60, tests: { ran: [], skipped: [], failed: [] } };
 const failed = { ...passed, isPassed: false };
 
 async function setUp(t: TestContext) {

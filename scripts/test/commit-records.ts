@@ -9,14 +9,6 @@ export const fullTierSeed = "641230";
 
 export const explorationSteps = ["mutants", "seeds", "robustness", "soak", "simulations"] as const;
 
-/** With one of these, a step would test less, or another program, than its record says. */
-const ignoredVariables =
-  /^(ETCD_(UPSTREAM|OFFICIAL|TEST_SUBJECT|DIFFERENTIAL_PATH)|FAULTS|DAMAGED_FILES|INTERRUPTED_STEPS|REWRITE_DOCS)$/;
-
-export function removeTestOverrides(): void {
-  for (const name of Object.keys(process.env)) if (ignoredVariables.test(name)) delete process.env[name];
-}
-
 export class CommitRecords {
   readonly label: string;
   /** Only a clean clone keeps its results, because no commit describes any other tree. */

@@ -1,11 +1,13 @@
 // The steps of the full tier. Each can run alone, and together they run every test file.
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { type PackageScope, preparePackages } from "./packages.ts";
+import { findCommit } from "../build/commit.mjs";
+import type { CachedChecks } from "./cached-checks.ts";
+import { hashFiles } from "./inputs.ts";
+import { keptDirectory, preparePackages } from "./packages.ts";
 import type { NamedSteps } from "./recorded-steps.ts";
-import { runFiles } from "./run-files.ts";
-import type { TestNames } from "./step-records.ts";
-import { lint, succeeds } from "./steps.ts";
+import type { Findings } from "./step-records.ts";
+import { startLint, succeeds } from "./steps.ts";
 import { findTestFiles, tierOf } from "./tiers.ts";
 import { findUpstreamFiles, newerVersions, prepareUpstream } from "./upstream-files.ts";
 
@@ -21,11 +23,6 @@ function findStep(path: string): FileStep {
   return /^test\/(admin|bin|console|faults|lifecycle|manual)\//.test(path) ? "operations" : "server";
 }
 
-function fileStep(step: FileStep): NamedSteps[string] {
-  const files = findTestFiles(root).filter((path) => findStep(path) === step);
-  return (tests) => runFiles(files, { tests });
-}
-
 /** No other step builds the real packages for arm64, so a fault in them would show only in `npm run release`. */
 async function testArm64(outDir: string): Promise<boolean> {
   const flags = ["--arch", "arm64", "--compression", "none", "--out", outDir];
@@ -34,15 +31,44 @@ async function testArm64(outDir: string): Promise<boolean> {
   return succeeds(join(root, "scripts/test-arm64"), [join(outDir, deb!)]);
 }
 
-/** @param cache a directory for the packages, which several steps share */
-export function listFullSteps(cache: string): NamedSteps {
-  const packageStep = (scope: PackageScope) => () => preparePackages(cache, scope)();
-  const upstreamSteps = newerVersions.map((version) => [
-    `upstream-${version.replace(/\.\d+$/, "")}`,
-    (tests: TestNames) => runFiles(findUpstreamFiles(root, version), { env: prepareUpstream(version), tests }),
-  ]);
+/**
+ * These steps need the tests of the packages, the pages that those read, and the pages at the root, without which no
+ * package can be built. Only the step `packages` has the whole manual.
+ */
+const packageInputs =
+  /^test\/appliance\/|^[^/]*\.md$|^docs\/how-to\/(ansible|install|restore|root-password|standby|encrypt-disks)\.md$/;
+
+/** The Debian root of each suite, as scripts/test-appliance names it. */
+const roots = { extended: "root.tar", ansible: "ansible-root.tar", release: "release-root.tar" };
+
+interface StepDeps {
+  /** A temporary directory for the packages, which several steps share. */
+  readonly scratch: string;
+  readonly checks: CachedChecks;
+}
+
+export function listFullSteps({ scratch, checks }: StepDeps): NamedSteps {
+  const fileStep = (name: FileStep) => (findings: Findings) =>
+    checks.runFiles(
+      findTestFiles(root).filter((path) => findStep(path) === name),
+      { name, findings },
+    );
+  const upstreamSteps = newerVersions.map((version) => {
+    const name = `upstream-${version.replace(/\.\d+$/, "")}`;
+    const step = (findings: Findings) =>
+      checks.runFiles(findUpstreamFiles(root, version), { name, env: prepareUpstream(version), findings });
+    return [name, step];
+  });
+  const packageStep = (scope: keyof typeof roots) => (findings: Findings) => {
+    const run = (cwd: string, env: NodeJS.ProcessEnv) => {
+      const time = { SOURCE_DATE_EPOCH: `${findCommit(root)?.epoch}` };
+      return preparePackages(join(scratch, "without-manual"), scope, { cwd, env: { ...env, ...time } })();
+    };
+    const describeOthers = () => hashFiles(keptDirectory, [roots[scope]]);
+    return checks.runScript({ name: scope, inputs: packageInputs, describeOthers, run }, findings);
+  };
   return {
-    lint,
+    lint: () => startLint()(),
     units: fileStep("units"),
     clients: fileStep("clients"),
     operations: fileStep("operations"),
@@ -50,11 +76,11 @@ export function listFullSteps(cache: string): NamedSteps {
     timing: fileStep("timing"),
     network: fileStep("network"),
     ...Object.fromEntries(upstreamSteps),
-    packages: packageStep("all"),
+    packages: () => preparePackages(join(scratch, "packages"), "all")(),
     layouts: packageStep("extended"),
     ansible: packageStep("ansible"),
     upgrade: packageStep("release"),
-    arm64: () => testArm64(join(cache, "arm64")),
+    arm64: () => testArm64(join(scratch, "arm64")),
     "new-machine": () => succeeds(join(root, "scripts/test-new-machine"), []),
   };
 }

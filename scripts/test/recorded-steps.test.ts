@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { runCommand } from "../../test/support/command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { judgeRecorded, type NamedSteps, runRecorded } from "./recorded-steps.ts";
-import { StepRecords, type TestNames } from "./step-records.ts";
+import { type Findings, StepRecords, type TestNames } from "./step-records.ts";
 
 const passes = async () => true;
 const fails = async () => false;
@@ -49,32 +46,18 @@ test("a step during which the sources change is not recorded", async (t) => {
 
 test("a test that every step skips fails the tier, once all steps have run", async (t) => {
   const run = await setUp(t);
-  const withTests = (names: TestNames) => async (tests: TestNames) => Boolean(Object.assign(tests, names));
+  const withTests =
+    (names: Partial<TestNames>) =>
+    async ({ tests }: Findings) =>
+      Boolean(Object.assign(tests, names));
   const steps = { a: withTests({ ran: [], skipped: ["x", "y"] }), b: withTests({ ran: ["x"], skipped: ["y"] }) };
   assert.deepEqual(await run(steps, { selected: ["a"] }), [true, "passed a", "missing b"]);
   assert.deepEqual(await run(steps), [false, "passed a", "passed b", "FAILED skipped in every step: y"]);
 });
 
-test("subtests with the same name are told apart by their parents", async (t) => {
-  const directory = await temporaryDirectory(t);
-  const [file, main] = [join(directory, "a.test.mjs"), join(directory, "main.mjs")];
-  writeFileSync(
-    file,
-    `import { test } from "node:test";
-    test("a", (t) => t.test("x", (t) => t.skip()));
-    test("b", (t) => t.test("x"));`,
-  );
-  writeFileSync(
-    main,
-    `import { run } from "node:test";
-    import { collectTestNames } from "${import.meta.resolve("./run-files.ts")}";
-    delete process.env.NODE_TEST_CONTEXT;
-    const [events, tests] = [run({ files: [process.argv[2]] }), { ran: [], skipped: [] }];
-    collectTestNames(events, tests);
-    await events.toArray();
-    console.log(JSON.stringify(tests));`,
-  );
-  const { stdout } = await runCommand(process.execPath, [main, file]);
-  const names = JSON.parse(stdout.replaceAll(/[^"]*a\.test\.mjs: /g, ""));
-  assert.deepEqual(names, { ran: ["a", "b > x", "b"], skipped: ["a > x"] });
+test("the report says which commits cached results are from, and a flaky file makes its step flaky", async (t) => {
+  const run = await setUp(t);
+  const withFindings = (found: Partial<Findings>) => async (findings: Findings) => !!Object.assign(findings, found);
+  const steps = { a: withFindings({ cached: { abc: ["x", "y"], def: ["z"] } }), b: withFindings({ flaky: ["x"] }) };
+  assert.deepEqual(await run(steps), [true, "passed a; cached: 2 from abc, 1 from def", "FLAKY b; flaky: x"]);
 });

@@ -5,8 +5,10 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { baseCommit, suitesWithChangedInputs } from "./changed-inputs.ts";
 import { preparePackages } from "./packages.ts";
-import { runFiles } from "./run-files.ts";
-import { lint, Steps } from "./steps.ts";
+import { formatTotals } from "./progress.ts";
+import { runFiles, runWithCoverage } from "./run-files.ts";
+import { createFindings } from "./step-records.ts";
+import { Steps, startLint } from "./steps.ts";
 import { findTestFiles, type Tier, tierOf } from "./tiers.ts";
 import { runOnChanges } from "./watch.ts";
 
@@ -16,8 +18,9 @@ const packageSuite = "test/appliance";
 const filesOf = (...tiers: Tier[]): string[] => findTestFiles(root).filter((path) => tiers.includes(tierOf(path)));
 
 async function quick(steps: Steps): Promise<void> {
+  const lint = startLint();
+  await steps.run("quick tests", (tests) => runFiles(filesOf("quick"), { name: "quick", tests }));
   await steps.run("lint and types", lint);
-  await steps.run("quick tests", () => runFiles(filesOf("quick")));
 }
 
 /** What the gate has beyond the quick tier; `.ci/run` runs both. */
@@ -29,7 +32,7 @@ async function gate(steps: Steps): Promise<void> {
   const scope = suites.includes(packageSuite) ? "all" : "smoke";
   using cache = mkdtempDisposableSync(join(tmpdir(), "etcd-packages-"));
   const testPackages = preparePackages(cache.path, scope);
-  await steps.run("integration tests", () => runFiles([...filesOf("gate"), ...joined]));
+  await steps.run("integration tests", (tests) => runFiles([...filesOf("gate"), ...joined], { name: "gate", tests }));
   await steps.run(`packages under systemd (${scope})`, testPackages);
 }
 
@@ -51,11 +54,16 @@ async function runSome(args: readonly string[]): Promise<boolean> {
     for (const path of matches.sort()) files.add(relative(root, resolve(root, path)));
   }
   const selected = files.size > 0 ? [...files] : filesOf("quick");
-  const options = {
-    flags: flags.filter((flag) => !/^--(watch|coverage(=.+)?)$/.test(flag)),
-    covered: flags.flatMap((flag) => findCoveredPatterns(flag, selected)),
+  const nodeFlags = flags.filter((flag) => !/^--(watch|coverage(=.+)?)$/.test(flag));
+  const covered = flags.flatMap((flag) => findCoveredPatterns(flag, selected));
+  const run = async (): Promise<boolean> => {
+    const included = covered.map((pattern) => `--test-coverage-include=${pattern}`);
+    if (covered.length > 0) return runWithCoverage(selected, [...included, ...nodeFlags]);
+    const { tests } = createFindings();
+    const isPassed = await runFiles(selected, { flags: nodeFlags, name: "selected", isVerbose: true, tests });
+    console.log(formatTotals(tests));
+    return isPassed;
   };
-  const run = () => runFiles(selected, options);
   return flags.includes("--watch") ? runOnChanges(root, run) : run();
 }
 

@@ -2,12 +2,20 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import { formatTotals } from "./progress.ts";
+import { createFindings, type TestNames } from "./step-records.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-/** Runs a program in the repository, with inherited output. @returns whether it succeeded */
-export async function succeeds(program: string, args: readonly string[]): Promise<boolean> {
-  const child = spawn(program, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
+/** By default, the repository and this process's environment. */
+export interface Place {
+  readonly cwd?: string;
+  readonly env?: NodeJS.ProcessEnv;
+}
+
+/** Runs a program with inherited output. @returns whether it succeeded */
+export async function succeeds(program: string, args: readonly string[], place: Place = {}): Promise<boolean> {
+  const child = spawn(program, args, { cwd: root, ...place, stdio: ["ignore", "inherit", "inherit"] });
   const [code] = await once(child, "close");
   return code === 0;
 }
@@ -19,10 +27,11 @@ export async function succeeds(program: string, args: readonly string[]): Promis
 export function startInBackground(
   program: string,
   args: readonly string[],
-  { niceness = 19 } = {},
+  { niceness = 19, ...place }: Place & { readonly niceness?: number } = {},
 ): () => Promise<boolean> {
   const child = spawn("nice", ["-n", `${niceness}`, program, ...args], {
     cwd: root,
+    ...place,
     stdio: ["ignore", "pipe", "pipe"],
   });
   const output: Buffer[] = [];
@@ -35,7 +44,9 @@ export function startInBackground(
   };
 }
 
-export const lint = (): Promise<boolean> => succeeds(process.execPath, ["scripts/run.mjs", "lint"]);
+/** Returns the step that waits for the linters. */
+export const startLint = (): (() => Promise<boolean>) =>
+  startInBackground(process.execPath, ["scripts/run.mjs", "lint"], { niceness: 0 });
 
 /** @throws {Error} If a selected name is unknown. */
 export function checkStepNames(selected: readonly string[], known: readonly string[]): void {
@@ -76,12 +87,21 @@ export function reportResults(results: readonly NamedResult[]): boolean {
 
 export class Steps {
   readonly #results: NamedResult[] = [];
+  readonly #tests = createFindings().tests;
 
-  async run(name: string, step: () => Promise<boolean>): Promise<void> {
-    this.#results.push({ name, ...(await timeStep(name, step)) });
+  /** A step that fails without a failed test counts as one, so that the totals never look like a pass. */
+  async run(name: string, step: (tests: TestNames) => Promise<boolean>): Promise<void> {
+    const { ran, failed } = this.#tests;
+    const failedBefore = failed.length;
+    const result = await timeStep(name, () => step(this.#tests));
+    this.#results.push({ name, ...result });
+    if (!result.isPassed && failed.length === failedBefore) for (const list of [ran, failed]) list.push(name);
   }
 
+  /** Prints the steps, and the totals as the last line. */
   report(): boolean {
-    return reportResults(this.#results);
+    const isPassed = reportResults(this.#results);
+    console.log(formatTotals(this.#tests));
+    return isPassed;
   }
 }

@@ -1,3 +1,4 @@
+// @reads tree
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -7,7 +8,7 @@ import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { baseCommit, readPathspecs, suitesWithChangedInputs } from "./changed-inputs.ts";
 import { findTestFiles, tierOf } from "./tiers.ts";
 import { findUpstreamFiles } from "./upstream-files.ts";
-import { needsBuild, schedule, usesSeed } from "./weight.ts";
+import { isExplored, needsBuild, schedule } from "./weight.ts";
 
 const repository = join(import.meta.dirname, "../..");
 
@@ -95,9 +96,9 @@ test("only tests that may start a program need a build", () => {
 });
 
 test("new seeds go to the files that draw from the seed, also through a helper", () => {
-  assert.ok(usesSeed(repository, "test/conformance/differential.test.ts"));
-  assert.ok(usesSeed(repository, "src/store/mvcc/store.model.test.ts"));
-  assert.ok(!usesSeed(repository, "test/server/auth/peer-port.test.ts"));
+  assert.ok(isExplored(repository, "test/conformance/differential.test.ts"));
+  assert.ok(isExplored(repository, "src/store/mvcc/store.model.test.ts"));
+  assert.ok(!isExplored(repository, "test/server/auth/peer-port.test.ts"));
 });
 
 test("a tagged file runs with every upstream, and one that depends on the version with the newest", () => {

@@ -1,5 +1,4 @@
 // Divides a time budget among searches that could go on for ever.
-import type { Steps } from "./steps.ts";
 
 export interface Search {
   /** Its part of the budget, relative to the other searches. */
@@ -12,7 +11,7 @@ export interface Search {
 
 interface Budget {
   readonly minutes: number;
-  readonly steps: Pick<Steps, "run">;
+  readonly steps: { run(name: string, step: () => Promise<boolean>): Promise<void> };
   readonly nowMs: () => number;
 }
 

@@ -3,11 +3,10 @@
 // the line `// @weight core` or `// @weight machine`, which holds for every test that imports it, directly or not.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { findRelativeImports } from "../lint/imports.ts";
+import { findRelativeImports, type SourceFile } from "../lint/imports.ts";
 import { tierOf } from "./tiers.ts";
 
 export interface Batch {
-  readonly name: string;
   readonly files: readonly string[];
   /** Files that run at the same time. */
   readonly concurrency: number;
@@ -23,19 +22,25 @@ interface ImportSearch {
   readonly except?: string;
 }
 
-/** Whether the pattern occurs in the test, or in test code that it imports, directly or not. */
+/** Whether the pattern occurs in the test's code. */
 function reaches(root: string, { testFile, pattern, except }: ImportSearch): boolean {
+  return listTestCode(root, testFile, except).some(({ text }) => pattern.test(text));
+}
+
+/** The test, and the test code that it imports, directly or not. */
+export function listTestCode(root: string, testFile: string, except?: string): SourceFile[] {
+  const files: SourceFile[] = [];
   const reached = new Set([testFile]);
   for (const path of reached) {
     if (except !== undefined && path.startsWith(except)) continue;
     const text = readFileSync(join(root, path), "utf8");
-    if (pattern.test(text)) return true;
+    files.push({ path, text });
     for (const target of findRelativeImports({ path, text })) {
       // An import may also be part of a string, such as generated code.
       if (isTestCode(target) && target.endsWith(".ts") && existsSync(join(root, target))) reached.add(target);
     }
   }
-  return false;
+  return files;
 }
 
 function findWeight(root: string, testFile: string): "machine" | "core" | "light" {
@@ -48,9 +53,13 @@ export function needsBuild(root: string, files: readonly string[]): boolean {
   return files.some((testFile) => reaches(root, { testFile, pattern: /\benv\.APPLIANCE_TEST_BUILD\b/ }));
 }
 
-/** Whether TEST_SEED changes what the test does. The seed of a cluster's network only selects lost packets. */
-export function usesSeed(root: string, testFile: string): boolean {
-  return reaches(root, { testFile, pattern: /^import .*\btestSeeds?\b/m, except: "test/support/cluster/" });
+/**
+ * Whether TEST_SEED changes what the test does, or it has a size for explorations. The seed of a cluster's network only
+ * selects lost packets.
+ */
+export function isExplored(root: string, testFile: string): boolean {
+  const pattern = /^import .*\btestSeeds?\b|\bbyTier\(.*\bexplore:/m;
+  return reaches(root, { testFile, pattern, except: "test/support/cluster/" });
 }
 
 /**
@@ -64,9 +73,9 @@ export function schedule(root: string, files: readonly string[], cores: number):
   const { light = [], core = [], machine = [] } = Object.groupBy(inOrder, (testFile) => findWeight(root, testFile));
   return [
     // Most of them wait for other programs much of the time.
-    { name: "two files per core", files: light, concurrency: 2 * cores },
-    { name: "one file per core", files: core, concurrency: cores },
-    { name: "one file at a time", files: [...machine, ...timing], concurrency: 1 },
+    { files: light, concurrency: 2 * cores },
+    { files: core, concurrency: cores },
+    { files: [...machine, ...timing], concurrency: 1 },
   ].filter((batch) => batch.files.length > 0);
 }
 

@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { cacheDirectory, moveIntoCache } from "./build-upstream.ts";
 
-const root = join(import.meta.dirname, "../..");
+/** A test may run in a copy of the sources, which has no history. */
+const root = process.env.APPLIANCE_HISTORY ?? join(import.meta.dirname, "../..");
 const run = promisify(execFile);
 
 /** Release 1.0.0, the last one with data format 2. */

@@ -1,5 +1,6 @@
 // Compares the commands and flags of upstream etcdctl and etcdutl 3.4 to 3.6 with the tables from which the appliance's
 // programs, their help and their completions are made. `inventory` covers what 3.7 adds.
+// @reads docs/reference/compatibility-tools.md
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

@@ -1,4 +1,5 @@
 // The page on compatibility promises every RPC of the services that it names. `served-rpcs.test.ts` calls them.
+// @reads docs/reference/compatibility.md
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

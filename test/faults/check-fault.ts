@@ -1,4 +1,5 @@
 // The columns of the matrix: what must hold during every fault, and after its remedy.
+// @reads docs/how-to/diagnose.md
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

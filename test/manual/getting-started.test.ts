@@ -1,5 +1,6 @@
 // The commands of docs/getting-started.md run in one bash, in order, and print what the page shows.
 // @weight core
+// @reads tree
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";

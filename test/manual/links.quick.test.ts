@@ -1,5 +1,6 @@
 // Every link in the repository's Markdown leads somewhere. Links to other sites are checked for their form only: tests
 // do not depend on the internet.
+// @reads tree
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";

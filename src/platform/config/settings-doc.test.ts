@@ -1,3 +1,4 @@
+// @reads docs/reference/settings.md
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";

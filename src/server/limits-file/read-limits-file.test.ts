@@ -1,3 +1,4 @@
+// @reads docs/how-to/user-limits.md
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

@@ -1,4 +1,5 @@
 // The examples in docs/reference/client.md compile, run, and print what the comments beside them say.
+// @reads docs/reference/client.md
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";

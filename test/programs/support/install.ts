@@ -1,4 +1,5 @@
 // Installs programs of other projects with micromamba, once, into ~/.cache/etcd-appliance/programs.
+// @reads tree
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";

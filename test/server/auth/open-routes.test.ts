@@ -1,3 +1,4 @@
+// @reads SECURITY.md
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

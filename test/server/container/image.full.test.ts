@@ -1,6 +1,7 @@
 // The image as people use it: the cluster of compose.yaml, the commands of tutorials, and the variables of Bitnami's
 // image.
 // @weight core
+// @reads tree
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";

@@ -14,7 +14,12 @@ export function testSeeds(count: number): number[] {
   return Array.from({ length: count }, (_, offset) => (testSeed + offset) % (seedMax + 1));
 }
 
-/** The size of a test that runs in both tiers, such as its number of rounds. TEST_TIER=full selects the larger one. */
-export function byTier<T>(sizes: { readonly gate: T; readonly full: T }): T {
-  return process.env.TEST_TIER === "full" ? sizes.full : sizes.gate;
+/**
+ * The size of a test, such as its number of rounds, in the tier that TEST_TIER names. Large counts belong in `explore`,
+ * because the full tier repeats the same seeds every time.
+ */
+export function byTier<T>(sizes: { readonly gate: T; readonly full: T; readonly explore?: T }): T {
+  const tier = process.env.TEST_TIER;
+  if (tier === "explore") return sizes.explore ?? sizes.full;
+  return tier === "full" ? sizes.full : sizes.gate;
 }

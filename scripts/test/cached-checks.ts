@@ -1,0 +1,128 @@
+// Runs the checks of the full tier whose inputs have no recorded pass. See docs/testing/full-tier.md.
+import { join } from "node:path";
+import type { CommitRecords } from "./commit-records.ts";
+import { hashMachine, hashParts, listTestInputs } from "./inputs.ts";
+import type { ProgressOptions } from "./progress.ts";
+import { runFile } from "./run-file.ts";
+import { type FileRunner, prepareEnvironment, runBatches } from "./run-files.ts";
+import { type Attempt, addTestNames, createFindings, type Findings, StepRecords } from "./step-records.ts";
+import { buildForTests } from "./test-build.ts";
+import { needsBuild } from "./weight.ts";
+import { Workspaces } from "./workspaces.ts";
+
+interface CacheOptions extends ProgressOptions {
+  readonly root: string;
+  readonly commit: Pick<CommitRecords, "label" | "isKept" | "isUnchanged">;
+  /** Whether earlier passes count. Results are recorded either way. */
+  readonly usesCache: boolean;
+}
+
+interface Check {
+  readonly name: string;
+  /** Undefined if its inputs have no name, so that its result is not kept. */
+  readonly key: string | undefined;
+}
+
+export interface ScriptCheck {
+  readonly name: string;
+  /** Selects the files that it needs besides the base. */
+  readonly inputs: RegExp;
+  /** Describes any other input. It is called again after the run, which may have created that input. */
+  describeOthers(): unknown;
+  run(workspace: string, env: NodeJS.ProcessEnv): Promise<boolean>;
+}
+
+export class CachedChecks implements Disposable {
+  readonly #options: CacheOptions;
+  readonly #results: StepRecords;
+  #opened: Workspaces | undefined;
+
+  constructor(options: CacheOptions) {
+    this.#options = options;
+    this.#results = new StepRecords(join(options.root, "dist/checks/by-inputs"));
+  }
+
+  get #workspaces(): Workspaces {
+    this.#opened ??= new Workspaces(this.#options.root);
+    return this.#opened;
+  }
+
+  /** @param options.env - is added to the environment of the tests */
+  runFiles(
+    files: readonly string[],
+    {
+      name,
+      env = {},
+      findings,
+    }: { readonly name: string; readonly env?: NodeJS.ProcessEnv; readonly findings: Findings },
+  ): Promise<boolean> {
+    const { root, commit } = this.#options;
+    const workspaces = this.#workspaces;
+    const machine = hashMachine({ ...process.env, ...env });
+    const checks = files.map((file) => {
+      const inputs = listTestInputs(workspaces.tree, file);
+      const readsTree = inputs.includes("tree");
+      const key = hashParts(file, machine, workspaces.hash(inputs), readsTree && commit.label);
+      return { name: file, key: readsTree && !commit.isKept ? undefined : key, inputs, readsTree };
+    });
+    const due = new Map(checks.filter((check) => !this.#reuse(check, findings)).map((check) => [check.name, check]));
+    const run: FileRunner = async (file, worker) => {
+      const check = due.get(file)!;
+      const result = await (check.readsTree
+        ? runFile(file, { cwd: root, env: { ...prepareEnvironment([file], root), ...env } })
+        : workspaces.use(`${worker}`, check.inputs, (cwd) => runFile(file, { cwd, env: { ...copyEnv, ...env } })));
+      if (!check.readsTree || commit.isUnchanged()) this.#record(check, result, findings);
+      return result;
+    };
+    const copyEnv = this.#prepareCopies([...due.keys()]);
+    return runBatches([...due.keys()], run, { ...this.#options, name, tests: findings.tests });
+  }
+
+  #prepareCopies(files: readonly string[]): NodeJS.ProcessEnv {
+    const workspaces = this.#workspaces;
+    return {
+      ...process.env,
+      ...workspaces.env,
+      ...(needsBuild(workspaces.tree, files) && { APPLIANCE_TEST_BUILD: buildForTests(workspaces.open("build")) }),
+      TEST_COMPILE_CACHE: join(workspaces.directory, "bytecode"),
+    };
+  }
+
+  async runScript({ name, inputs: pattern, describeOthers, run }: ScriptCheck, findings: Findings): Promise<boolean> {
+    const workspaces = this.#workspaces;
+    const inputs = workspaces.others.filter((path) => pattern.test(path));
+    const known = hashParts(name, hashMachine(process.env), workspaces.hash(inputs));
+    const describe = (): Check => ({ name, key: hashParts(known, describeOthers()) });
+    if (this.#reuse(describe(), findings)) return true;
+    const startMs = performance.now();
+    const isPassed = await workspaces.use(name, inputs, (path) => run(path, { ...process.env, ...workspaces.env }));
+    const seconds = (performance.now() - startMs) / 1_000;
+    this.#record(describe(), { isPassed, seconds, tests: createFindings().tests }, findings);
+    return isPassed;
+  }
+
+  /** Returns whether the last attempt with these inputs has passed, and then adds it to the findings. */
+  #reuse(check: Check, findings: Findings): boolean {
+    const last = check.key === undefined ? undefined : this.#results.read(check.key).at(-1);
+    if (!this.#options.usesCache || last?.isPassed !== true) return false;
+    findings.cached[last.commit!] ??= [];
+    findings.cached[last.commit!]!.push(check.name);
+    addTestNames(findings.tests, last.tests);
+    this.#noteFlaky(check, findings);
+    return true;
+  }
+
+  #record(check: Check, { isPassed, seconds, tests }: Attempt, findings: Findings): void {
+    if (check.key === undefined) return;
+    this.#results.add(check.key, { isPassed, seconds, tests, commit: this.#options.commit.label });
+    if (isPassed) this.#noteFlaky(check, findings);
+  }
+
+  #noteFlaky({ name, key }: Check, findings: Findings): void {
+    if (this.#results.read(key!).some(({ isPassed }) => !isPassed)) findings.flaky.push(name);
+  }
+
+  [Symbol.dispose](): void {
+    this.#opened?.[Symbol.dispose]();
+  }
+}
