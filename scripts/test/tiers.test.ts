@@ -97,7 +97,7 @@ test("only tests that may start a program need a build", () => {
 
 test("new seeds go to the files that draw from the seed, also through a helper", () => {
   assert.ok(isExplored(repository, "test/conformance/differential.test.ts"));
-  assert.ok(isExplored(repository, "src/store/mvcc/store.model.test.ts"));
+  assert.ok(isExplored(repository, "src/store/mvcc/store.model.gate.test.ts"));
   assert.ok(!isExplored(repository, "test/server/auth/peer-port.test.ts"));
 });
 

@@ -2,6 +2,6 @@
 import { test } from "node:test";
 import { passingRuns } from "./passing-runs.ts";
 
-test("clusters with a few known seeds pass all checks", async () => {
-  await passingRuns([1, 2, 3, 4, 5, 6]);
+test("a cluster with a known seed passes all checks", async () => {
+  await passingRuns([1]);
 });

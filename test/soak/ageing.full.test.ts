@@ -47,7 +47,7 @@ function measureFiles(host: Host): [string, number][] {
   for (const path of globSync(["**/*", "**/.*"], { cwd: host.directory })) {
     const stats = statSync(host.at(path), { throwIfNoEntry: false });
     const kind = `${host.name} ${path.replace(/[0-9a-f]{16}|\d+/g, "N")}`;
-    // The CA drops expired records only after a week on the monotonic clock, which renewal.test.ts covers.
+    // The CA drops expired records only after a week on the monotonic clock, which renewal.gate.test.ts covers.
     const { expired } = path.endsWith("/authority.json") ? JSON.parse(readFileSync(host.at(path), "utf8")) : {};
     if (stats?.isFile())
       sizes.set(
