@@ -22,10 +22,10 @@ async function start(): Promise<ComparedPair> {
 
 test("random sequences on keys and leases get the same responses as from upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.withoutWatch, { count: byTier({ gate: 40, full: 1_000 }), start });
+  await compareSequences(t, sequences.withoutWatch, { count: byTier({ gate: 40, full: 120, explore: 1_000 }), start });
 });
 
 test("random sequences with watchers get the same responses and events as from upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 15, full: 200 }), start });
+  await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 15, full: 40, explore: 200 }), start });
 });

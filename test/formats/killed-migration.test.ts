@@ -16,7 +16,7 @@ import { skipOutsideCi } from "../support/skip.ts";
 import { type Contents, contentsOf, endings } from "./contents.ts";
 import { isRelease, migratedArchives, unpack } from "./samples.ts";
 
-const killsEach = byTier({ gate: 1, full: 8 });
+const killsEach = byTier({ gate: 1, full: 3, explore: 8 });
 
 /** The times of the changes from the creation of the first segment to the removal of the last file of old data. */
 function findMigrationSteps(operations: readonly FileOperation[]): number[] {

@@ -73,7 +73,7 @@ const methods: Record<string, (name: Buffer) => Contest["enter"]> = {
     campaign(member, v3electionpb.CampaignRequest.create({ name, lease, value: name }), call),
 };
 
-for (const seed of testSeeds(byTier({ gate: 3, full: 40 }))) {
+for (const seed of testSeeds(byTier({ gate: 3, full: 8, explore: 40 }))) {
   test(`a lock has one holder, and no key outlives its failed calls, seed ${seed}`, async () => {
     const world = new World(seed, { plan: { loads: [] } });
     await world.run(async () => {

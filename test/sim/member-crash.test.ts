@@ -201,7 +201,7 @@ async function runSeed(seed: number, lives: number): Promise<number> {
   return served;
 }
 
-const seeds = testSeeds(byTier({ gate: 40, full: 200 }));
+const seeds = testSeeds(byTier({ gate: 40, full: 60, explore: 200 }));
 
 test("after a power failure or disk error at any moment a member has everything it acknowledged", async () => {
   let served = 0;

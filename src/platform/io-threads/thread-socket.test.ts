@@ -237,7 +237,7 @@ test("an idle connection times out, unless the timeout is cleared", async (t) =>
 });
 
 test("with random writes, pauses and a small channel, all bytes arrive in order and no write completes early", async (t) => {
-  for (const seed of testSeeds(byTier({ gate: 3, full: 50 }))) {
+  for (const seed of testSeeds(byTier({ gate: 3, full: 10, explore: 50 }))) {
     const random = new SeededRandom(seed);
     const source = random.bytes(2 ** 19);
     const pick = (): Buffer => source.subarray(random.below(1024)).subarray(0, random.below(2 ** random.below(20)));

@@ -168,7 +168,7 @@ test("if a pointer cannot be made durable the backend fails, and the next start 
 });
 
 test("after any batches and any crash, a store has exactly the history and the position of one batch", async () => {
-  for (const seed of testSeeds(byTier({ gate: 30, full: 300 }))) {
+  for (const seed of testSeeds(byTier({ gate: 30, full: 100, explore: 300 }))) {
     const random = new SeededRandom(seed);
     const stores = createMemoryDisk();
     const home = { segmentBytes: 100 };

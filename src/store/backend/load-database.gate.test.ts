@@ -66,7 +66,7 @@ async function assertRecovers({ disk, note, name }: CrashPoint<number>): Promise
 }
 
 test("after a crash at any disk operation of commits and garbage collection, a start finds one commit", async () => {
-  for (const seed of testSeeds(byTier({ gate: 1, full: 20 }))) {
+  for (const seed of testSeeds(byTier({ gate: 1, full: 5, explore: 20 }))) {
     for (const point of await collectWorkload(seed)) {
       await assertRecovers({ ...point, name: `seed ${seed}: ${point.name}` });
     }

@@ -149,7 +149,7 @@ test("truncated or overlapping pages and an invalid mark are rejected, and the o
 });
 
 test("after a crash at any disk operation of a migration, the old data is whole or the new data is", async () => {
-  for (const [run, seed] of testSeeds(byTier({ gate: 1, full: 10 })).entries()) {
+  for (const [run, seed] of testSeeds(byTier({ gate: 1, full: 3, explore: 10 })).entries()) {
     const disk = await write(createOld({ generation: 1 - (run % 2) }));
     const before = await listOldPairs(disk);
     const migrate = async () => (await open(disk)).close();

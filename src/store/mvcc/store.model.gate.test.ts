@@ -343,7 +343,7 @@ for (const sizes of allSizes) {
         await pair.checkSurvivors();
         await pair.close();
       }),
-      { numRuns: byTier({ gate: 115, full: 1_000 }) },
+      { numRuns: byTier({ gate: 115, full: 250, explore: 1_000 }) },
     );
   });
 }

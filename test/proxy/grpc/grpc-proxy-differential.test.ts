@@ -53,7 +53,10 @@ if (byTier({ gate: false, full: true })) {
 
 test("random sequences with watchers get the same responses and events through a proxy", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 10, full: 50 }), start: () => start([]) });
+  await compareSequences(t, sequences.withWatch, {
+    count: byTier({ gate: 10, full: 20, explore: 50 }),
+    start: () => start([]),
+  });
 });
 
 test("random sequences get the same responses in a namespace", async (t) => {
@@ -61,5 +64,8 @@ test("random sequences get the same responses in a namespace", async (t) => {
   const namespaced = async () => {
     return { ...(await start(["--namespace", "one/"])), isNamespaced: true };
   };
-  await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 10, full: 50 }), start: namespaced });
+  await compareSequences(t, sequences.withWatch, {
+    count: byTier({ gate: 10, full: 20, explore: 50 }),
+    start: namespaced,
+  });
 });

@@ -21,7 +21,7 @@ import { type ServerKind, TestServer } from "../../support/server.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { startProxiedServer } from "./support/proxied-server.ts";
 
-const sequenceCount = byTier({ gate: 8, full: 75 });
+const sequenceCount = byTier({ gate: 8, full: 20, explore: 75 });
 const scenarios = scenariosByTier([...keyValueScenarios, ...memberScenarios], proxiedInGate);
 
 interface Sides {

@@ -8,7 +8,7 @@ import type { ClusterMember } from "../../support/cluster/member.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 
 /** CLUSTER_ROUNDS and TEST_SEED repeat a run, though its timing also depends on the machine. */
-const rounds = Number(process.env.CLUSTER_ROUNDS ?? byTier({ gate: 3, full: 8 }));
+const rounds = Number(process.env.CLUSTER_ROUNDS ?? byTier({ gate: 3, full: 4, explore: 8 }));
 /** Members of the appliance keep so little of the log that a member that was away needs a snapshot under load. */
 const args = [...quickElections, "--snapshot-count", "100"];
 const shortLogMember = { kind: "appliance", args: ["--experimental-snapshot-catchup-entries", "10"] } as const;

@@ -19,7 +19,7 @@ import { withErrorField } from "./recorded-responses.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
-const sequenceCount = byTier({ gate: 12, full: 100 }) * scale;
+const sequenceCount = byTier({ gate: 12, full: 30, explore: 100 }) * scale;
 
 /** grpc-gateway 1 adds `error`, and has its own status for two codes. */
 function toCurrentErrorFormat(response: JsonResponse): JsonResponse {

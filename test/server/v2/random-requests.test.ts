@@ -15,7 +15,7 @@ import { openV2, readV2, requestV2, type V2Request, type V2Response } from "./v2
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
-const sequenceCount = byTier({ gate: 15, full: 100 }) * scale;
+const sequenceCount = byTier({ gate: 15, full: 30, explore: 100 }) * scale;
 
 async function responseTo(endpoint: string, request: V2Request): Promise<V2Response> {
   if (!request.path.includes("wait=true")) return requestV2(endpoint, request);

@@ -37,5 +37,5 @@ test("known seeds pass all checks, reach every rare state, and repeat exactly", 
 });
 
 test("further seeds pass all checks", async () => {
-  await passingRuns(testSeeds(byTier({ gate: 1, full: 20 })), options);
+  await passingRuns(testSeeds(byTier({ gate: 1, full: 4, explore: 20 })), options);
 });

@@ -10,7 +10,7 @@ import type { Workload } from "./workload.ts";
 import { workloads } from "./workloads/index.ts";
 
 /** TEST_SEED repeats the choices of a run; the timing of the servers still differs. */
-const statesEach = byTier({ gate: 2, full: 20 });
+const statesEach = byTier({ gate: 2, full: 5, explore: 20 });
 
 let opened: Promise<Harness> | undefined;
 after(async () => (await opened)?.dispose());

@@ -6,7 +6,7 @@ import { CrashingMember } from "./crashing-member.ts";
 import { temporaryDirectory } from "./member-process.ts";
 
 /** DURABILITY_ROUNDS and TEST_SEED repeat a run; the times of kills also depend on the machine. */
-const rounds = Number(process.env.DURABILITY_ROUNDS ?? byTier({ gate: 6, full: 50 }));
+const rounds = Number(process.env.DURABILITY_ROUNDS ?? byTier({ gate: 6, full: 12, explore: 50 }));
 
 /**
  * Each start uses one of these: either snapshots and store batches are so frequent that kills hit every step of them,

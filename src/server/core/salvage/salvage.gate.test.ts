@@ -207,7 +207,7 @@ async function removeFiles(disk: MemoryDisk, pattern: RegExp): Promise<void> {
 
 test("after any damage, all that is provable is kept, other keys are right or listed, and authentication is never silently disabled", async () => {
   const counts = { right: 0, listed: 0, provable: 0 };
-  for (let seed = testSeed; seed < testSeed + byTier({ gate: 6, full: 100 }); seed++) {
+  for (let seed = testSeed; seed < testSeed + byTier({ gate: 6, full: 25, explore: 100 }); seed++) {
     const random = new SeededRandom(seed);
     const hasAuth = seed % 2 === 0;
     const { requests, values, lastWrites } = drawRequests(random, hasAuth);
