@@ -32,7 +32,7 @@ async function setUp(t: TestContext, bodies: Record<string, string>) {
   write(".gitignore", "node_modules/\ndist/\n");
   for (const [name, body] of Object.entries(bodies)) writeTest(name, body);
   execFileSync("git", ["init", "--quiet"], { cwd: root });
-  // Only the test's own variables name tools, so that this machine's are not hashed again and again.
+  // With an empty PATH, this machine's tools are not hashed for every run.
   const env: NodeJS.ProcessEnv = { PATH: "", ETCD_UPSTREAM: join(directory, "upstream/etcd") };
   const commit = { label: "first", isKept: true, isUnchanged: () => true };
   const run = async ({ usesCache = true } = {}) => {

@@ -4,7 +4,7 @@ import type { CommitRecords } from "./commit-records.ts";
 import { hashMachine, hashParts, listTestInputs } from "./inputs.ts";
 import type { ProgressOptions } from "./progress.ts";
 import { runFile } from "./run-file.ts";
-import { type FileRunner, prepareEnvironment, runBatches } from "./run-files.ts";
+import { type FileRunner, runBatches } from "./run-files.ts";
 import { type Attempt, addTestNames, createFindings, type Findings, StepRecords } from "./step-records.ts";
 import { buildForTests } from "./test-build.ts";
 import { needsBuild } from "./weight.ts";
@@ -23,7 +23,14 @@ interface Check {
   readonly key: string | undefined;
 }
 
-export interface ScriptCheck {
+interface FileStep {
+  readonly name: string;
+  /** Added to the environment of the tests. */
+  readonly env?: NodeJS.ProcessEnv;
+  readonly findings: Findings;
+}
+
+interface ScriptCheck {
   readonly name: string;
   /** Selects the files that it needs besides the base. */
   readonly inputs: RegExp;
@@ -47,15 +54,7 @@ export class CachedChecks implements Disposable {
     return this.#opened;
   }
 
-  /** @param options.env - is added to the environment of the tests */
-  runFiles(
-    files: readonly string[],
-    {
-      name,
-      env = {},
-      findings,
-    }: { readonly name: string; readonly env?: NodeJS.ProcessEnv; readonly findings: Findings },
-  ): Promise<boolean> {
+  runFiles(files: readonly string[], { name, env = {}, findings }: FileStep): Promise<boolean> {
     const { root, commit } = this.#options;
     const workspaces = this.#workspaces;
     const machine = hashMachine({ ...process.env, ...env });
@@ -66,19 +65,19 @@ export class CachedChecks implements Disposable {
       return { name: file, key: readsTree && !commit.isKept ? undefined : key, inputs, readsTree };
     });
     const due = new Map(checks.filter((check) => !this.#reuse(check, findings)).map((check) => [check.name, check]));
+    const testEnv = { ...this.#prepareEnvironment([...due.keys()]), ...env };
     const run: FileRunner = async (file, worker) => {
       const check = due.get(file)!;
-      const result = await (check.readsTree
-        ? runFile(file, { cwd: root, env: { ...prepareEnvironment([file], root), ...env } })
-        : workspaces.use(`${worker}`, check.inputs, (cwd) => runFile(file, { cwd, env: { ...copyEnv, ...env } })));
+      const runIn = (cwd: string) => runFile(file, { cwd, env: testEnv });
+      const result = await (check.readsTree ? runIn(root) : workspaces.use(`${worker}`, check.inputs, runIn));
       if (!check.readsTree || commit.isUnchanged()) this.#record(check, result, findings);
       return result;
     };
-    const copyEnv = this.#prepareCopies([...due.keys()]);
     return runBatches([...due.keys()], run, { ...this.#options, name, tests: findings.tests });
   }
 
-  #prepareCopies(files: readonly string[]): NodeJS.ProcessEnv {
+  /** Builds the programs from the base, if the files may need them. */
+  #prepareEnvironment(files: readonly string[]): NodeJS.ProcessEnv {
     const workspaces = this.#workspaces;
     return {
       ...process.env,

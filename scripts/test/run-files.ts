@@ -51,10 +51,10 @@ export async function runBatches(files: readonly string[], run: FileRunner, opti
 }
 
 /** The variables with which these files run in the repository. Builds the programs if they may be needed. */
-export function prepareEnvironment(files: readonly string[], tree = root): NodeJS.ProcessEnv {
+function prepareEnvironment(files: readonly string[]): NodeJS.ProcessEnv {
   return {
     ...process.env,
-    ...(needsBuild(tree, files) && { APPLIANCE_TEST_BUILD: buildForTests(tree) }),
+    ...(needsBuild(root, files) && { APPLIANCE_TEST_BUILD: buildForTests(root) }),
     TEST_COMPILE_CACHE: compileCache,
   };
 }
