@@ -6,6 +6,9 @@ import { test } from "node:test";
 import { resolveSettings } from "../../platform/config/index.ts";
 import { findOtherMember } from "./other-member.ts";
 
+// A relative data directory is looked for here too, and `npm start` leaves one in the repository's root.
+process.chdir(import.meta.dirname);
+
 /** The report for a start with these settings when only `full` holds a member. */
 async function describe(
   given: (dirs: { full: string; empty: string }) => {
