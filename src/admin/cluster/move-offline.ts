@@ -6,7 +6,7 @@ import { stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
-import { type ClusterMember, errorMessage } from "../../platform/base/index.ts";
+import { type ClusterMember, errorMessage, formatHexId } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   actAs,
@@ -14,6 +14,7 @@ import {
   isReplacementUnfinished,
   isRoot,
   type MovedPeers,
+  memberPaths,
   movedPeersMarker,
   readRecordedMembers,
 } from "../../platform/host/index.ts";
@@ -74,19 +75,40 @@ function remoteInstructions(options: JoinFileOptions, others: readonly JoinFile[
   return ["on the other machines:", ...others.flatMap((file) => joinInstructions(options, file))];
 }
 
+/**
+ * The response of this machine's member, if it runs. After a swap of addresses, another member responds at its former
+ * one, and may have replayed only a part of its member list.
+ */
+async function queryLocalMember(
+  settings: Settings,
+  address?: string,
+): Promise<{ readonly members: readonly ClusterMember[]; readonly hasLeader: boolean } | undefined> {
+  const tls = getPeerTls(settings);
+  for (const peerUrl of localPeerUrls(settings, address)) {
+    const members = await queryPeerMembers(tls, peerUrl).catch(() => []);
+    const own = members.find(({ name }) => name === settings.name);
+    if (own === undefined) continue;
+    const state = await queryPeerState(tls, peerUrl);
+    if (typeof state !== "string") {
+      if (state.member === formatHexId(own.id)) return { members, hasLeader: state.leader !== "0" };
+    } else if (state === "unknown" && (await isOccupied(memberPaths(settings.dataDir).upstreamStore))) {
+      // Upstream etcd does not say which member it is.
+      return { members, hasLeader: false };
+    }
+  }
+  return undefined;
+}
+
 /** The member list according to this machine's member, running or stopped. @throws {AdminError} */
 async function recordedMembers(settings: Settings, hosts: readonly Host[]): Promise<readonly ClusterMember[]> {
-  const tls = getPeerTls(settings);
   const address = hosts.find(({ name }) => name === settings.name)?.address;
   const { DataInUseError, stoppedMembers } = await import("../../store/datadir/index.ts");
   return pollUntil({
     what: "this machine's member to report the member list",
     timeoutMs: startMs,
     async poll() {
-      for (const peerUrl of localPeerUrls(settings, address)) {
-        const running = await queryPeerMembers(tls, peerUrl).catch(() => undefined);
-        if (running?.some(({ name }) => name === settings.name)) return running;
-      }
+      const running = await queryLocalMember(settings, address);
+      if (running !== undefined) return running.members;
       try {
         return await stoppedMembers(settings.dataDir);
       } catch (error) {
@@ -136,12 +158,8 @@ function checkAddressIsLocal({ address, name }: JoinFile): void {
 async function checkNoQuorum(settings: Settings, own: JoinFile): Promise<void> {
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   if (advertised.includes(formatPeerUrl(own))) return;
-  for (const peerUrl of localPeerUrls(settings)) {
-    const state = await queryPeerState(getPeerTls(settings), peerUrl);
-    if (typeof state === "string" || state.leader === "0") continue;
-    const text = "the cluster has a leader: omit --offline to move the members while it runs";
-    throw new AdminError(text);
-  }
+  if (!(await queryLocalMember(settings))?.hasLeader) return;
+  throw new AdminError("the cluster has a leader: omit --offline to move the members while it runs");
 }
 
 function stayingNotes(members: readonly ClusterMember[], hosts: readonly Host[]): string[] {

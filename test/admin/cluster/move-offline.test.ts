@@ -1,11 +1,14 @@
 // `etcdctl cluster move --offline`: all machines were down, and come back with the addresses of one another. One member
 // has lost its store.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { appendFileSync, readFileSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
 import { readRecordedMembers } from "../../../src/platform/host/index.ts";
+import { encodeMembers } from "../../../src/store/membership/index.ts";
 import { spareLoopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { Load } from "../../support/cluster/load.ts";
@@ -70,8 +73,18 @@ test("members swap addresses while all are down, interrupted after every change"
   await rename(join(dataDir, "member"), join(dataDir, "aside"));
   assert.match((await operator.run(...moveOn("m3"))).stderr, /cannot read the members .* has no member/);
   await rename(join(dataDir, "aside"), join(dataDir, "member"));
-  const dryRun = await new Operator(t, { ETCDCTL_DRY_RUN: "true" }).run(...moveOn("m3"));
-  assert.equal(dryRun.exit, 0, dryRun.stderr);
+  // Another member already responds at the former address of m3, as upstream etcd does while it replays its WAL, or as
+  // an appliance that has a leader.
+  const replayed = (await readRecordedMembers(dataDir))!.map((member) => ({ ...member, clientUrls: [] }));
+  for (const state of [undefined, { member: members[0]!.id.toString(16), leader: members[1]!.id.toString(16) }]) {
+    await using other = createServer(({ url }, response) => {
+      if (url === "/members") response.end(encodeMembers(replayed));
+      else response.writeHead(state === undefined ? 404 : 200).end(JSON.stringify(state));
+    });
+    await once(other.listen(Number(new URL(members[2]!.peerUrl).port), third), "listening");
+    const dryRun = await new Operator(t, { ETCDCTL_DRY_RUN: "true" }).run(...moveOn("m3"));
+    assert.equal(dryRun.exit, 0, dryRun.stderr);
+  }
   assert.equal(readFileSync(machines.fileOf("m3"), "utf8"), settings, "ETCDCTL_DRY_RUN applies");
   const moves = ["m1", "m3"].map((name) => operator.throughInterruptions(moveOn(name)));
   await Promise.all(
@@ -96,4 +109,6 @@ test("members swap addresses while all are down, interrupted after every change"
   await load.finish();
   const again = await operator.run(...moveOn("m1"));
   assert.equal(again.exit, 0, again.stderr);
+  const running = await operator.run(...moveOn("m1", `m1=${spareLoopbackHost}`));
+  assert.match(running.stderr, /the cluster has a leader: omit --offline/);
 });
