@@ -11,7 +11,7 @@ import type { UserLimits } from "./user-limits/user-limits.ts";
 interface WatchDeps {
   readonly clock: Clock;
   readonly metrics: EtcdMetrics;
-  readonly limits?: Pick<UserLimits, "rejectionOfWatch"> | undefined;
+  readonly limits?: Pick<UserLimits, "admitWatch"> | undefined;
 }
 
 /**
@@ -58,11 +58,11 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
             call.pause();
             return;
           }
-          const rejection =
-            checkWatchPermission(createRequest, { member, call }) ??
-            formatGoError(limits?.rejectionOfWatch(call, stream));
-          if (rejection === undefined) stream.create(createRequest);
-          else stream.rejectCreate(rejection);
+          const outcome =
+            checkWatchPermission(createRequest, { member, call }) ?? limits?.admitWatch(call, createRequest);
+          if (typeof outcome === "string") stream.rejectCreate(outcome);
+          else if (outcome instanceof StatusError) stream.rejectCreate(formatGoError(outcome));
+          else stream.create(createRequest, outcome);
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);
         else if (progressRequest !== undefined) stream.requestProgress();
         controlSeconds.observe((clock.monotonicMs() - startMs) / 1_000);
@@ -101,8 +101,8 @@ function checkWatchPermission(
   }
 }
 
-function formatGoError(error: StatusError | undefined): string | undefined {
-  return error && `rpc error: code = ${statusNames[error.code]} desc = ${error.message}`;
+function formatGoError(error: StatusError): string {
+  return `rpc error: code = ${statusNames[error.code]} desc = ${error.message}`;
 }
 
 const codeNames: Readonly<Partial<Record<EtcdErrorKind, string>>> = {

@@ -48,6 +48,7 @@ export class WatchStream implements WatcherStream {
   readonly #watchers = new Map<bigint, Watcher>();
   /** Ids of watchers canceled by a compaction: upstream etcd keeps them reserved until the client cancels them too. */
   readonly #compactedIds = new Set<bigint>();
+  readonly #endListeners = new Map<Watcher, () => void>();
   readonly #progressIntervalMs: number;
   readonly parked = new Set<Watcher>();
   #nextId = 0n;
@@ -76,8 +77,11 @@ export class WatchStream implements WatcherStream {
     return this.#watchers.has(id) || this.#compactedIds.has(id);
   }
 
-  /** Adds a watcher, or sends a cancel response with the reason. The caller has checked the client's permission. */
-  create(request: etcdserverpb.WatchCreateRequest): void {
+  /**
+   * Adds a watcher, or sends a cancel response with the reason. The caller has checked the client's permission.
+   * @param onEnd - Called once, when the watcher is rejected or cancelled, or the stream is closed.
+   */
+  create(request: etcdserverpb.WatchCreateRequest, onEnd?: () => void): void {
     const spec = parseWatch(request);
     if (spec.kind === "refused") {
       this.rejectCreate(spec.reason);
@@ -86,14 +90,17 @@ export class WatchStream implements WatcherStream {
     } else if (this.#isTaken(spec.id) && spec.id !== 0n) {
       this.rejectCreate(etcdErrors.WatcherDuplicateId.message);
     } else {
-      this.#begin(spec);
+      this.#begin(spec, onEnd);
+      return;
     }
+    onEnd?.();
   }
 
-  #begin(spec: WatchSpec): void {
+  #begin(spec: WatchSpec, onEnd: (() => void) | undefined): void {
     const nextRevision = this.#host.currentRevision() + 1;
     const fromRevision = spec.startRevision === 0 ? nextRevision : spec.startRevision;
     const watcher = this.#add(spec, fromRevision);
+    if (onEnd !== undefined) this.#endListeners.set(watcher, onEnd);
     this.#sink.memory?.charge(sizeOfWatcher(spec));
     this.#control({ watchId: watcher.id, created: true });
     this.#host.start(watcher);
@@ -145,6 +152,8 @@ export class WatchStream implements WatcherStream {
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
+    this.#endListeners.get(watcher)?.();
+    this.#endListeners.delete(watcher);
     this.#sink.memory?.shrink(sizeOfWatcher(watcher.group.range));
     if (watcher.progressNotify) this.#notified--;
     this.#host.registry.remove(watcher);
@@ -227,6 +236,8 @@ export class WatchStream implements WatcherStream {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#isFull = true;
+    for (const onEnd of this.#endListeners.values()) onEnd();
+    this.#endListeners.clear();
     this.#host.ended(this);
   }
 

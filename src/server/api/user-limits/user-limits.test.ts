@@ -7,7 +7,7 @@ import { openCall } from "../testing/open-call.ts";
 import type { Limits, PrefixLimits } from "./limits-table.ts";
 import { UserLimits } from "./user-limits.ts";
 
-const { PutRequest, RangeRequest } = etcdserverpb;
+const { PutRequest, RangeRequest, WatchCreateRequest } = etcdserverpb;
 const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];
 
@@ -97,20 +97,24 @@ test("bytes are in flight until the request completes and a large response is re
   assert.ok((await send("ann", { answer: large() })) instanceof LargeMessage);
 });
 
-test("watches of all open streams of a user are counted", () => {
+test("watches of all streams of a user are counted, and identical ones through proxies once", () => {
   const { userLimits, openCallAs } = setUp({ watches: 3 });
-  const [one, two] = [openCallAs("ann"), openCallAs("ann")];
-  const rejection = (call: ServerCall, stream: { readonly size: number }) =>
-    userLimits.rejectionOfWatch(call, stream)?.message;
-  const first = { size: 0 };
-  assert.equal(rejection(one, first), undefined);
-  first.size = 2;
-  assert.equal(rejection(two, { size: 0 }), undefined);
-  first.size = 3;
-  assert.match(rejection(two, { size: 0 })!, /"ann" exceeded: watches, at most 3$/);
-  assert.equal(rejection(openCallAs("bob"), { size: 0 }), undefined);
-  one.giveUp();
-  assert.equal(rejection(two, { size: 0 }), undefined);
+  const [direct, proxied] = [openCallAs("ann"), openCall({ token: "ann", via: "2 proxy" })];
+  const admit = (call: ServerCall, fields = {}) =>
+    userLimits.admitWatch(call, WatchCreateRequest.create({ key: Buffer.from("k"), ...fields }));
+  const held = [admit(direct), admit(direct), admit(proxied), admit(proxied, { startRevision: 5n, watchId: 7n })];
+  const [first, , ...identical] = held as (() => void)[];
+  assert.deepEqual(new Set(held.map((one) => typeof one)), new Set(["function"]));
+  const isRejected = (outcome: unknown) => /"ann" exceeded: watches, at most 3$/.test(`${outcome}`);
+  assert.ok(isRejected(admit(direct)));
+  assert.ok(isRejected(admit(proxied, { prevKv: true })));
+  assert.ok(!isRejected(admit(openCallAs("bob"))));
+  first!();
+  assert.ok(!isRejected(admit(direct)));
+  identical[0]!();
+  assert.ok(isRejected(admit(direct)));
+  identical[1]!();
+  assert.ok(!isRejected(admit(direct)));
 });
 
 test("a full prefix accepts no further keys or bytes, but replacements of the same size", async () => {
@@ -144,6 +148,6 @@ test("without authentication, the gateway header does not bypass the limits of a
   const limits = new UserLimits({ member, clock: new ManualClock() }, { default: none, users });
   const marked = openCall({ "grpcgateway-accept": "" });
   const call = { ...marked, peer: { ...marked.peer, commonNames: ["ann"] } };
-  assert.equal(limits.rejectionOfWatch(call, { size: 0 }), undefined);
-  assert.match(limits.rejectionOfWatch(call, { size: 0 })!.message, /"ann" exceeded: requests/);
+  assert.equal(typeof limits.admitWatch(call, WatchCreateRequest.create()), "function");
+  assert.match(`${limits.admitWatch(call, WatchCreateRequest.create())}`, /"ann" exceeded: requests/);
 });

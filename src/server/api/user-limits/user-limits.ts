@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { type Clock, EtcdError } from "../../../platform/base/index.ts";
 import {
   LargeMessage,
@@ -7,7 +8,7 @@ import {
   serverStreaming,
   unary,
 } from "../../../wire/grpc/index.ts";
-import { services } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
 import { type Authenticator, extractCredentials, findCommonName, identify } from "../call-credentials.ts";
 import { onWrite } from "../call-writes.ts";
@@ -16,7 +17,7 @@ import { largeResponseBytes } from "../response-source.ts";
 import { limitResponses } from "./limited-responses.ts";
 import type { Limits, LimitsTable } from "./limits-table.ts";
 import { PrefixQuota } from "./prefix-quota.ts";
-import { checkWatches, countRequest, holdBytes, holdWatch, type User, UserLoad } from "./user-load.ts";
+import { countRequest, holdBytes, holdWatch, type User, UserLoad } from "./user-load.ts";
 
 const { Compact } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke, LeaseKeepAlive } = services["etcdserverpb.Lease"];
@@ -89,7 +90,7 @@ export class UserLimits {
     for (const quota of before.values()) quota.stop();
   }
 
-  /** Adds limits to a method. For watches see `rejectionOfWatch`. */
+  /** Adds limits to a method. For watches see `admitWatch`. */
   over(method: ServiceMethod): ServiceMethod {
     const { shape } = method;
     if (method.kind === "streaming" || exemptMethods.has(shape.path)) return method;
@@ -127,22 +128,19 @@ export class UserLimits {
     });
   }
 
-  /** Checks a request for a new watch on this stream. @returns why it is rejected; undefined if it is allowed */
-  rejectionOfWatch(call: ServerCall, stream: { readonly size: number }): StatusError | undefined {
+  /**
+   * Counts a new watch. Identical ones that arrive through proxies count once, whether a proxy merges them or not.
+   * @returns a function to call once when the watch ends, or why it is rejected
+   */
+  admitWatch(call: ServerCall, request: etcdserverpb.WatchCreateRequest): (() => void) | StatusError {
     const user = this.#userNamed(this.#nameOf(call));
-    const { streams } = user.load;
-    if (!streams.has(stream)) {
-      streams.add(stream);
-      call.onOver(() => streams.delete(stream));
-    }
     try {
       countRequest(user);
-      checkWatches(user);
+      return holdWatch(user, call.metadata.get("via") === undefined ? undefined : hashWatch(request));
     } catch (error) {
       if (error instanceof StatusError) return error;
       throw error;
     }
-    return undefined;
   }
 
   /**
@@ -208,6 +206,15 @@ export class UserLimits {
       reservations.push(await quotas.get(prefix)!.reserve({ name, limits: prefixLimits, puts }));
     }
   }
+}
+
+/** Equal for watches with the same range and options. */
+function hashWatch(request: etcdserverpb.WatchCreateRequest): string {
+  return hash(
+    "sha256",
+    etcdserverpb.WatchCreateRequest.encode({ ...request, watchId: 0n, startRevision: 0n }),
+    "base64",
+  );
 }
 
 /**

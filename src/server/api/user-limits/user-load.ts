@@ -28,18 +28,21 @@ export function holdBytes(user: User, bytes: number): () => void {
   };
 }
 
-/** Checks that there is room for one more watch. @throws {StatusError} */
-export function checkWatches(user: User): void {
-  const { watches: max } = user.limits;
-  if (max !== undefined) checkLimit(user, { limit: "watches", max, wanted: user.load.watches + 1 });
-}
-
-/** Counts a request that is a single watch. @returns a function that releases it @throws {StatusError} */
-export function holdWatch(user: User): () => void {
-  checkWatches(user);
-  const stream = { size: 1 };
-  user.load.streams.add(stream);
-  return () => void user.load.streams.delete(stream);
+/**
+ * Counts a watch. Those with the same `key` count as one.
+ * @returns a function to call once, which releases it
+ * @throws {StatusError}
+ */
+export function holdWatch(user: User, key: string | symbol = Symbol()): () => void {
+  const { watches } = user.load;
+  const count = watches.get(key) ?? 0;
+  if (count === 0) checkLimit(user, { limit: "watches", max: user.limits.watches, wanted: watches.size + 1 });
+  watches.set(key, count + 1);
+  return () => {
+    const left = watches.get(key)! - 1;
+    if (left > 0) watches.set(key, left);
+    else watches.delete(key);
+  };
 }
 
 /** @throws {StatusError} */
@@ -59,8 +62,8 @@ export function limitExceeded(name: string, limit: string, max: number): StatusE
 /** Current use by one user. */
 export class UserLoad {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** Open watch streams. */
-  readonly streams = new Set<{ readonly size: number }>();
+  /** The number of open watches with each key; see `holdWatch`. */
+  readonly watches = new Map<string | symbol, number>();
   bytesInFlight = 0;
   /** The tokens left in a token bucket whose capacity is one second of requests. */
   #left = Number.POSITIVE_INFINITY;
@@ -68,12 +71,6 @@ export class UserLoad {
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
-  }
-
-  get watches(): number {
-    let watches = 0;
-    for (const { size } of this.streams) watches += size;
-    return watches;
   }
 
   /** Counts a request. False if it exceeds the limit. */
@@ -90,6 +87,6 @@ export class UserLoad {
   /** Nothing is in use, and the bucket is full again. */
   get isIdle(): boolean {
     const isQuiet = this.#clock.monotonicMs() - this.#countedMs > 1_000;
-    return isQuiet && this.bytesInFlight === 0 && this.streams.size === 0;
+    return isQuiet && this.bytesInFlight === 0 && this.watches.size === 0;
   }
 }
