@@ -12,7 +12,7 @@ import {
   sleep,
   type Timer,
 } from "../../platform/base/index.ts";
-import type { RunResolution, Settings } from "../../platform/config/index.ts";
+import { listMemberFlags, type RunResolution, type Settings } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import {
   dataDirLockName,
@@ -87,7 +87,7 @@ async function serve(
   const { settings } = resolution;
   const logger = log.logger("bin/etcd/run-proxy.ts");
   describeStart(resolution, logger);
-  const ignored = ignoredByProxy(resolution);
+  const ignored = listMemberFlags(resolution.provenance);
   if (ignored.length > 0) {
     logger.warn("settings for members have no effect on a proxy", { settings: ignored });
   }
@@ -310,46 +310,4 @@ function listen(
     return { url: address[0].href, setting, onConnection, reusePort, limiter };
   });
   return sockets.listen(options);
-}
-
-/** Settings that only members have, most of them about data, consensus and users. */
-const memberOnly = [
-  "auditLog",
-  "authToken",
-  "authTokenTtlSeconds",
-  "bcryptCost",
-  "limitsFile",
-  "ioThreads",
-  "autoCompactionMode",
-  "autoCompactionRetention",
-  "compactionBatchLimit",
-  "backendBatchIntervalMs",
-  "backendBatchLimit",
-  "maxSnapshots",
-  "maxWals",
-  "corruptCheckTimeMs",
-  "compactHashCheckEnabled",
-  "initialCorruptCheck",
-  "console",
-  "enableGrpcGateway",
-  "grpcGatewayCertAuth",
-  "enablePprof",
-  "enableV2",
-  "forceNewCluster",
-  "heartbeatIntervalMs",
-  "electionTimeoutMs",
-  "importUpstreamData",
-  "maxRequestBytes",
-  "maxTxnOps",
-  "quotaBackendBytes",
-  "snapshotCount",
-  "unsafeNoFsync",
-  "walDir",
-] as const satisfies readonly (keyof Settings)[];
-
-/** Flags that were given, and have no effect on a proxy. */
-function ignoredByProxy({ provenance }: RunResolution): string[] {
-  return memberOnly
-    .filter((name) => provenance[name].source.kind !== "default")
-    .map((name) => `--${provenance[name].flag}`);
 }

@@ -3,6 +3,7 @@ export * from "./config-error.ts";
 export * from "./effective-log.ts";
 export * from "./features.ts";
 export { findLeftoverSyntax } from "./leftovers.ts";
+export { listMemberFlags } from "./member-flags.ts";
 export * from "./plain-listeners.ts";
 export { decodeFileText, decodePasswordFile, replacementCharacter } from "./readers/file-text.ts";
 export type { ConfigWarning } from "./readers/parsed-source.ts";

@@ -12,6 +12,7 @@ A setting may be given as a flag, as a variable, or in the file that \`--config-
 \`ETCD_NAME=value\` by the rules of systemd's \`EnvironmentFile=\`. Precedence, highest first:
 flag, file, variable, default. Giving the same value twice causes no warning; if the values differ, the one with higher
 precedence applies and a warning names both. Startup fails if the old and new names of a setting have different values.
+A reverse proxy warns about settings that only members use.
 `;
 
 /** The whole document; ends with a newline. */
@@ -23,7 +24,7 @@ export function settingsMarkdown(): string {
 
 function formatSection(group: Group): string {
   const rows = settingNames.filter((name) => findRow(name).group === group).map(formatRow);
-  const head = "| Flag | Variable | YAML key | Type | Default | Meaning |\n|---|---|---|---|---|---|";
+  const head = "| Flag | Variable | YAML key | Type | Default | Used by | Meaning |\n|---|---|---|---|---|---|---|";
   return `## ${groups[group]}\n\n${head}\n${rows.join("\n")}\n`;
 }
 
@@ -38,6 +39,7 @@ function formatRow(name: SettingName): string {
     row.yaml === null ? "" : `\`${row.yaml ?? row.flag}\``,
     row.kind.name,
     row.default === "" ? "" : `\`${row.default}\``,
+    row.usedBy,
     meaning,
   ];
   return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;

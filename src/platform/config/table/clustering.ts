@@ -14,6 +14,7 @@ export const clusteringSettings = {
     default: "http://localhost:2380",
     emptyIsDefault: true,
     group: "clustering",
+    usedBy: "members",
     help: "Peer URLs to advertise to the other members",
   }),
   advertiseClientUrls: setting({
@@ -22,6 +23,7 @@ export const clusteringSettings = {
     default: "http://localhost:2379",
     emptyIsDefault: true,
     group: "clustering",
+    usedBy: "all",
     help: "Client URLs to advertise; a member needs them with listen-client-urls, and a proxy lists them as members",
   }),
   initialCluster: setting({
@@ -29,6 +31,7 @@ export const clusteringSettings = {
     kind: initialCluster,
     default: "default=http://localhost:2380",
     group: "clustering",
+    usedBy: "all",
     help: "All members at bootstrap, as name=URL; when not given, this member's name and advertised peer URLs",
   }),
   initialClusterState: setting({
@@ -37,6 +40,7 @@ export const clusteringSettings = {
     default: "new",
     emptyIsDefault: true,
     group: "clustering",
+    usedBy: "members",
     help: "Whether a member without data starts a new cluster or joins an existing one",
   }),
   initialClusterToken: setting({
@@ -44,6 +48,7 @@ export const clusteringSettings = {
     kind: text,
     default: "etcd-cluster",
     group: "clustering",
+    usedBy: "members",
     help: "Distinguishes clusters with the same members, as all IDs depend on it",
   }),
   strictReconfigCheck: setting({
@@ -51,6 +56,7 @@ export const clusteringSettings = {
     kind: bool,
     default: "true",
     group: "clustering",
+    usedBy: "members",
     help: "Rejects membership changes that would cause quorum loss",
   }),
   preVote: setting({
@@ -58,6 +64,7 @@ export const clusteringSettings = {
     kind: bool,
     default: "true",
     group: "clustering",
+    usedBy: "members",
     help: "Checks whether an election could be won before starting one, so that a returning member does not disrupt the cluster",
   }),
   maxLearners: setting({
@@ -65,6 +72,7 @@ export const clusteringSettings = {
     kind: int,
     default: "1",
     group: "clustering",
+    usedBy: "members",
     help: "Maximum number of learners; with upstream members, it must be the same on all members",
   }),
   raftReadTimeoutMs: setting({
@@ -72,6 +80,7 @@ export const clusteringSettings = {
     kind: durationMs,
     default: "5s",
     group: "clustering",
+    usedBy: "members",
     help: "Time without data after which a peer connection is closed; at least 5s",
   }),
   raftWriteTimeoutMs: setting({
@@ -79,6 +88,7 @@ export const clusteringSettings = {
     kind: durationMs,
     default: "5s",
     group: "clustering",
+    usedBy: "members",
     help: "Timeout for a write to a peer; at least 5s",
   }),
   downgradeCheckTimeMs: setting({
@@ -86,6 +96,7 @@ export const clusteringSettings = {
     kind: durationMs,
     default: "5s",
     group: "clustering",
+    usedBy: "members",
     aliases: [{ flag: "experimental-downgrade-check-time" }],
     help: "Accepted for compatibility, without effect: the leader checks a downgrade every 4 s",
   }),
@@ -94,6 +105,7 @@ export const clusteringSettings = {
     kind: bool,
     default: "false",
     group: "clustering",
+    usedBy: "members",
     help: "Serves the v2 API, which etcd had until 3.5",
   }),
   enableV2v3: noEffectSetting(
@@ -102,6 +114,7 @@ export const clusteringSettings = {
       kind: text,
       default: "",
       group: "clustering",
+      usedBy: "members",
       help: "Prefix under which the v2 API is emulated in v3 keys (etcd 3.5 and older)",
     }),
     "v2 keys are stored separately from v3 keys: the v2 API does not show v3 keys, nor the v3 API v2 keys",
@@ -113,6 +126,7 @@ export const clusteringSettings = {
     }),
     default: "not-yet",
     group: "clustering",
+    usedBy: "members",
     help: "Deprecation stage of the v2 store in etcd 3.5; no effect, as the v2 store is kept",
   }),
   featureGates: setting({
@@ -120,6 +134,7 @@ export const clusteringSettings = {
     kind: featureGates,
     default: "",
     group: "clustering",
+    usedBy: "members",
     help: "Feature gates of etcd 3.6 and 3.7, as Name=true or Name=false",
     noEffect: {
       part: "SetMemberLocalAddr",

@@ -12,6 +12,7 @@ export const memberSettings = {
     kind: textSuchAs("the path of a readable YAML or environment-style file"),
     default: "",
     group: "general",
+    usedBy: "all",
     yaml: null,
     help: "File with settings, in YAML or as lines of ETCD_NAME=value; flags override it, and it overrides environment variables",
   }),
@@ -20,6 +21,7 @@ export const memberSettings = {
     kind: bool,
     default: "false",
     group: "general",
+    usedBy: "all",
     yaml: null,
     environment: false,
     help: "Prints the version and exits",
@@ -29,6 +31,7 @@ export const memberSettings = {
     kind: checkForm,
     default: "false",
     group: "general",
+    usedBy: "all",
     yaml: null,
     environment: false,
     help: "Checks all settings and what they refer to on this machine, prints the findings, and exits without starting; without other settings, it checks those of the etcd service",
@@ -38,6 +41,7 @@ export const memberSettings = {
     kind: text,
     default: "default",
     group: "member",
+    usedBy: "all",
     help: "Name of this member, as in initial-cluster",
   }),
   dataDir: setting({
@@ -45,6 +49,7 @@ export const memberSettings = {
     kind: textSuchAs("the path of a directory"),
     default: "",
     group: "member",
+    usedBy: "all",
     help: "Directory for all data of this member; when empty, the member's name followed by .etcd",
   }),
   walDir: setting({
@@ -52,6 +57,7 @@ export const memberSettings = {
     kind: textSuchAs("the path of a directory"),
     default: "",
     group: "member",
+    usedBy: "members",
     help: "Separate directory for the write-ahead log; when empty, member/wal inside data-dir",
   }),
   snapshotCount: setting({
@@ -60,6 +66,7 @@ export const memberSettings = {
     default: "100000",
     zeroMeans: "100000",
     group: "member",
+    usedBy: "members",
     help: "Applied entries between raft snapshots",
   }),
   snapshotCatchupEntries: setting({
@@ -67,6 +74,7 @@ export const memberSettings = {
     kind: uint,
     default: "5000",
     group: "member",
+    usedBy: "members",
     aliases: [{ flag: "experimental-snapshot-catchup-entries", yaml: "experimental-snapshot-catch-up-entries" }],
     help: "Log entries kept after a raft snapshot for slow followers to catch up",
   }),
@@ -75,6 +83,7 @@ export const memberSettings = {
     kind: milliseconds,
     default: "100",
     group: "member",
+    usedBy: "members",
     help: "Milliseconds between a leader's heartbeats; also the length of one raft tick",
   }),
   electionTimeoutMs: setting({
@@ -82,6 +91,7 @@ export const memberSettings = {
     kind: milliseconds,
     default: "1000",
     group: "member",
+    usedBy: "members",
     help: "Milliseconds without a heartbeat after which a follower starts an election; at least 5 heartbeats",
   }),
   initialElectionTickAdvance: setting({
@@ -89,6 +99,7 @@ export const memberSettings = {
     kind: bool,
     default: "true",
     group: "member",
+    usedBy: "members",
     help: "Skips most of the first election timeout at startup",
   }),
   listenPeerUrls: setting({
@@ -97,6 +108,7 @@ export const memberSettings = {
     default: "http://localhost:2380",
     emptyIsDefault: true,
     group: "member",
+    usedBy: "members",
     help: "URLs to listen on for other members; hosts must be IP addresses or localhost",
   }),
   listenClientUrls: setting({
@@ -105,6 +117,7 @@ export const memberSettings = {
     default: "http://localhost:2379",
     emptyIsDefault: true,
     group: "member",
+    usedBy: "all",
     help: "URLs to listen on for clients; hosts must be IP addresses or localhost",
   }),
   listenClientHttpUrls: setting({
@@ -112,6 +125,7 @@ export const memberSettings = {
     kind: urlListOrEmpty,
     default: "",
     group: "member",
+    usedBy: "all",
     help: "Additional URLs to listen on for clients; gRPC and HTTP are served on these and on listen-client-urls alike",
   }),
   maxSnapshots: setting({
@@ -119,6 +133,7 @@ export const memberSettings = {
     kind: uint,
     default: "5",
     group: "member",
+    usedBy: "members",
     help: "Raft snapshot files to keep; 0 keeps all",
   }),
   maxWals: setting({
@@ -126,6 +141,7 @@ export const memberSettings = {
     kind: uint,
     default: "5",
     group: "member",
+    usedBy: "members",
     help: "Write-ahead log files to keep; 0 keeps all",
   }),
   quotaBackendBytes: setting({
@@ -134,6 +150,7 @@ export const memberSettings = {
     default: "0",
     zeroMeans: "2147483648",
     group: "member",
+    usedBy: "members",
     help: "Database size in bytes at which writes are rejected; a negative number for no limit",
   }),
   backendBatchIntervalMs: setting({
@@ -142,6 +159,7 @@ export const memberSettings = {
     default: "0s",
     zeroMeans: "1s",
     group: "member",
+    usedBy: "members",
     help: "Maximum time between backend commits",
   }),
   backendBatchLimit: setting({
@@ -150,6 +168,7 @@ export const memberSettings = {
     default: "0",
     zeroMeans: "10000",
     group: "member",
+    usedBy: "members",
     help: "Maximum number of operations between backend commits",
   }),
   backendBboltFreelistType: setting({
@@ -157,6 +176,7 @@ export const memberSettings = {
     kind: text,
     default: "",
     group: "member",
+    usedBy: "members",
     aliases: [{ flag: "experimental-backend-bbolt-freelist-type" }],
     help: "Accepted for compatibility, without effect: the live database here is not a bbolt file",
   }),
@@ -166,6 +186,7 @@ export const memberSettings = {
       kind: bool,
       default: "false",
       group: "member",
+      usedBy: "members",
       aliases: [{ flag: "experimental-memory-mlock" }],
       help: "Locks the database in memory",
     }),
@@ -177,6 +198,7 @@ export const memberSettings = {
       kind: uint,
       default: "0",
       group: "member",
+      usedBy: "members",
       aliases: [{ flag: "experimental-bootstrap-defrag-threshold-megabytes" }],
       help: "Defragments at startup if that frees at least this many megabytes; 0 disables it",
     }),
@@ -187,6 +209,7 @@ export const memberSettings = {
     kind: bool,
     default: "true",
     group: "member",
+    usedBy: "members",
     feature: "TxnModeWriteWithSharedBuffer",
     help: "Accepted for compatibility, without effect: transactions here always share the read buffer",
   }),
@@ -196,6 +219,7 @@ export const memberSettings = {
       kind: bool,
       default: "false",
       group: "member",
+      usedBy: "members",
       feature: "StopGRPCServiceOnDefrag",
       help: "Reports NOT_SERVING on the health service during a defragmentation",
     }),

@@ -12,6 +12,7 @@ const loggingSettings = {
       kind: choice(["zap", "capnslog"], { unknown: (given) => `unknown logger option ${JSON.stringify(given)}` }),
       default: "zap",
       group: "logging",
+      usedBy: "all",
       help: "Logger to use; log lines are always structured",
     }),
     "log lines are structured",
@@ -25,6 +26,7 @@ const loggingSettings = {
     default: "info",
     emptyIsDefault: true,
     group: "logging",
+    usedBy: "all",
     help: "Lowest level that is logged",
   }),
   logOutputs: setting({
@@ -33,6 +35,7 @@ const loggingSettings = {
     default: "default",
     emptyIsDefault: true,
     group: "logging",
+    usedBy: "all",
     aliases: [{ flag: "log-output" }],
     help: "Where the log goes: default, stdout, stderr, systemd/journal, or paths of files",
   }),
@@ -42,6 +45,7 @@ const loggingSettings = {
     default: "json",
     emptyIsDefault: true,
     group: "logging",
+    usedBy: "all",
     help: "Whether log lines are JSON or plain text",
   }),
   readableJournal: setting({
@@ -49,6 +53,7 @@ const loggingSettings = {
     kind: bool,
     default: "false",
     group: "logging",
+    usedBy: "all",
     help: "Writes sentences with member names to systemd's journal, and the usual lines to its field ETCD_DETAILS",
   }),
   enableLogRotation: setting({
@@ -56,6 +61,7 @@ const loggingSettings = {
     kind: bool,
     default: "false",
     group: "logging",
+    usedBy: "all",
     help: "Rotates the log file in log-outputs when it reaches its maximum size",
   }),
   logRotationConfigJson: setting({
@@ -63,6 +69,7 @@ const loggingSettings = {
     kind: text,
     default: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
     group: "logging",
+    usedBy: "all",
     help: "When log files are rotated (megabytes, days) and how many are kept",
   }),
   debug: setting({
@@ -70,6 +77,7 @@ const loggingSettings = {
     kind: bool,
     default: "false",
     group: "logging",
+    usedBy: "all",
     help: "Same as log-level debug (etcd 3.4)",
   }),
   logPackageLevels: setting({
@@ -77,6 +85,7 @@ const loggingSettings = {
     kind: text,
     default: "",
     group: "logging",
+    usedBy: "all",
     help: "Accepted for compatibility, without effect (etcd 3.4)",
   }),
 };
@@ -87,6 +96,7 @@ const monitoringSettings = {
     kind: urlListOrEmpty,
     default: "",
     group: "monitoring",
+    usedBy: "all",
     help: "Additional URLs to listen on, for metrics and health only",
   }),
   metrics: setting({
@@ -94,6 +104,7 @@ const monitoringSettings = {
     kind: choice(["basic", "extensive"], { otherwise: "basic" }),
     default: "basic",
     group: "monitoring",
+    usedBy: "all",
     help: "Level of detail of metrics; extensive adds request latency histograms",
   }),
   enablePprof: setting({
@@ -101,6 +112,7 @@ const monitoringSettings = {
     kind: bool,
     default: "false",
     group: "monitoring",
+    usedBy: "members",
     help: "Serves profiles under /debug/pprof on the client port",
   }),
 };
@@ -111,6 +123,7 @@ const tracingSettings = {
     kind: bool,
     default: "false",
     group: "tracing",
+    usedBy: "members",
     aliases: [{ flag: "experimental-enable-distributed-tracing" }],
     help: "Sends traces of requests to a collector (OTLP over gRPC, without TLS)",
   }),
@@ -119,6 +132,7 @@ const tracingSettings = {
     kind: text,
     default: "localhost:4317",
     group: "tracing",
+    usedBy: "members",
     aliases: [{ flag: "experimental-distributed-tracing-address" }],
     help: "Address of the collector",
   }),
@@ -127,6 +141,7 @@ const tracingSettings = {
     kind: text,
     default: "etcd",
     group: "tracing",
+    usedBy: "members",
     aliases: [{ flag: "experimental-distributed-tracing-service-name" }],
     help: "Name of this service in traces, the same for all members",
   }),
@@ -135,6 +150,7 @@ const tracingSettings = {
     kind: text,
     default: "",
     group: "tracing",
+    usedBy: "members",
     aliases: [{ flag: "experimental-distributed-tracing-instance-id" }],
     help: "Identifier of this member in traces",
   }),
@@ -143,6 +159,7 @@ const tracingSettings = {
     kind: int,
     default: "0",
     group: "tracing",
+    usedBy: "members",
     aliases: [{ flag: "experimental-distributed-tracing-sampling-rate" }],
     help: "Requests sampled per million; requests that the client has sampled are always traced",
   }),
@@ -154,6 +171,7 @@ const corruptionSettings = {
     kind: durationMs,
     default: "5m0s",
     group: "corruption",
+    usedBy: "members",
     help: "Interval at which a member verifies its files and compares its keys with the others, longer for a large database; 0 disables both",
   }),
   autoRepair: setting({
@@ -161,6 +179,7 @@ const corruptionSettings = {
     kind: bool,
     default: "true",
     group: "corruption",
+    usedBy: "members",
     help: "Lets a member with damaged or diverged data fetch a copy from the other members",
   }),
   initialCorruptCheck: setting({
@@ -168,6 +187,7 @@ const corruptionSettings = {
     kind: bool,
     default: "false",
     group: "corruption",
+    usedBy: "members",
     feature: "InitialCorruptCheck",
     help: "Compares data with the other members before serving",
   }),
@@ -176,6 +196,7 @@ const corruptionSettings = {
     kind: durationMs,
     default: "0s",
     group: "corruption",
+    usedBy: "members",
     aliases: [{ flag: "experimental-corrupt-check-time" }],
     help: "Interval between corruption checks against the other members; 0 disables them",
   }),
@@ -184,6 +205,7 @@ const corruptionSettings = {
     kind: bool,
     default: "false",
     group: "corruption",
+    usedBy: "members",
     feature: "CompactHashCheck",
     help: "Lets the leader compare the hashes that members compute at compactions",
   }),
@@ -192,6 +214,7 @@ const corruptionSettings = {
     kind: durationMs,
     default: "1m0s",
     group: "corruption",
+    usedBy: "members",
     aliases: [{ flag: "experimental-compact-hash-check-time" }],
     help: "Interval between compaction hash checks",
   }),
@@ -203,6 +226,7 @@ const unsafeSettings = {
     kind: bool,
     default: "false",
     group: "unsafe",
+    usedBy: "members",
     help: "Starts a new single-member cluster from the data of a lost cluster",
   }),
   importUpstreamData: setting({
@@ -211,6 +235,7 @@ const unsafeSettings = {
     kind: bool,
     default: "false",
     group: "member",
+    usedBy: "members",
     help: "Imports upstream etcd's data in data-dir, and keeps the original next to it",
   }),
   unsafeNoFsync: setting({
@@ -218,6 +243,7 @@ const unsafeSettings = {
     kind: bool,
     default: "false",
     group: "unsafe",
+    usedBy: "members",
     help: "Disables fsync; a machine crash loses acknowledged writes",
   }),
 };
@@ -229,6 +255,7 @@ const proxySettings = {
     default: "off",
     emptyIsDefault: true,
     group: "proxy",
+    usedBy: "all",
     help: "Runs as a reverse proxy to the cluster instead of a member; readonly rejects writes",
   }),
   proxyEndpoints: setting({
@@ -236,6 +263,7 @@ const proxySettings = {
     kind: urlListOrEmpty,
     default: "",
     group: "proxy",
+    usedBy: "proxies",
     help: "Client URLs of one or more members, from which the proxy discovers the others; an alternative to the peer URLs in initial-cluster",
   }),
   proxyFailureWaitMs: setting({
@@ -243,6 +271,7 @@ const proxySettings = {
     kind: millisecondsOrOff,
     default: "5000",
     group: "proxy",
+    usedBy: "proxies",
     help: "Milliseconds for which a failed member is not retried, as long as another member is available",
   }),
   proxyRefreshIntervalMs: setting({
@@ -250,6 +279,7 @@ const proxySettings = {
     kind: millisecondsOrOff,
     default: "30000",
     group: "proxy",
+    usedBy: "proxies",
     help: "Milliseconds between member list refreshes; the list is also refreshed when a member fails",
   }),
   proxyDialTimeoutMs: setting({
@@ -257,6 +287,7 @@ const proxySettings = {
     kind: millisecondsOrOff,
     default: "1000",
     group: "proxy",
+    usedBy: "proxies",
     help: "Timeout in milliseconds for connecting to a member; 0 for no timeout",
   }),
   proxyWriteTimeoutMs: setting({
@@ -264,6 +295,7 @@ const proxySettings = {
     kind: millisecondsOrOff,
     default: "5000",
     group: "proxy",
+    usedBy: "proxies",
     help: "Timeout in milliseconds for a stalled write to a member; 0 for no timeout",
   }),
   proxyReadTimeoutMs: setting({
@@ -271,6 +303,7 @@ const proxySettings = {
     kind: millisecondsOrOff,
     default: "0",
     group: "proxy",
+    usedBy: "proxies",
     help: "Timeout in milliseconds for a stalled read from a member during a request; 0 means 5 s for gRPC, else none",
   }),
 };

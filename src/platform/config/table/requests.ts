@@ -10,6 +10,7 @@ export const requestSettings = {
     kind: uint,
     default: "128",
     group: "client",
+    usedBy: "members",
     help: "Maximum number of operations in one branch of a transaction",
   }),
   maxRequestBytes: setting({
@@ -17,6 +18,7 @@ export const requestSettings = {
     kind: size(uint),
     default: "1572864",
     group: "client",
+    usedBy: "members",
     help: "Largest request in bytes; more than 10 MiB is not recommended",
   }),
   maxConcurrentStreams: setting({
@@ -24,6 +26,7 @@ export const requestSettings = {
     kind: uint32,
     default: "4294967295",
     group: "client",
+    usedBy: "all",
     help: "Maximum number of concurrent requests on one client connection",
   }),
   grpcKeepaliveMinTimeMs: setting({
@@ -31,6 +34,7 @@ export const requestSettings = {
     kind: durationMs,
     default: "5s",
     group: "client",
+    usedBy: "all",
     help: "Minimum time between a client's pings",
   }),
   grpcKeepaliveIntervalMs: setting({
@@ -38,6 +42,7 @@ export const requestSettings = {
     kind: durationMs,
     default: "2h0m0s",
     group: "client",
+    usedBy: "all",
     help: "Time between the server's pings to a client; 0 for none",
   }),
   grpcKeepaliveTimeoutMs: setting({
@@ -45,6 +50,7 @@ export const requestSettings = {
     kind: durationMs,
     default: "20s",
     group: "client",
+    usedBy: "all",
     help: "Time to wait for the response to a ping before the connection is closed; 0 for no timeout",
   }),
   clientMemoryBytes: setting({
@@ -52,6 +58,7 @@ export const requestSettings = {
     kind: size(uint),
     default: "0",
     group: "client",
+    usedBy: "all",
     help: "Memory for the connections, requests and responses of all clients; 0 derives it from the memory limit",
   }),
   ioThreads: setting({
@@ -59,6 +66,7 @@ export const requestSettings = {
     kind: threadCount,
     default: "0",
     group: "client",
+    usedBy: "members",
     help: "Threads for the sockets and TLS of client connections; 0 for none. With auto, a member on a large machine uses them when it has many connections",
   }),
   socketReusePort: setting({
@@ -66,6 +74,7 @@ export const requestSettings = {
     kind: bool,
     default: "false",
     group: "client",
+    usedBy: "all",
     yaml: "socket-options.reuse-port",
     help: "Sets SO_REUSEPORT, so that several processes can listen on the same port",
   }),
@@ -74,6 +83,7 @@ export const requestSettings = {
     kind: bool,
     default: "false",
     group: "client",
+    usedBy: "all",
     yaml: "socket-options.reuse-address",
     help: "Sets SO_REUSEADDR, so that a port in TIME_WAIT may be used again",
   }),
@@ -82,6 +92,7 @@ export const requestSettings = {
     kind: bool,
     default: "true",
     group: "client",
+    usedBy: "members",
     help: "Serves the v3 API as JSON over HTTP as well",
   }),
   grpcGatewayCertAuth: setting({
@@ -89,6 +100,7 @@ export const requestSettings = {
     kind: bool,
     default: "false",
     group: "client",
+    usedBy: "members",
     help: "With client certificate authentication, JSON requests without a token run as the user in the certificate's CN. Upstream etcd has no such setting",
   }),
   console: setting({
@@ -96,6 +108,7 @@ export const requestSettings = {
     kind: bool,
     default: "false",
     group: "client",
+    usedBy: "members",
     help: "Serves the web console at /console/ on the client URLs",
   }),
   warningApplyDurationMs: setting({
@@ -103,6 +116,7 @@ export const requestSettings = {
     kind: durationMs,
     default: "100ms",
     group: "client",
+    usedBy: "members",
     aliases: [{ flag: "experimental-warning-apply-duration" }],
     help: "Logs a warning if applying an entry takes longer than this",
   }),
@@ -112,6 +126,7 @@ export const requestSettings = {
     default: "0s",
     zeroMeans: "300ms",
     group: "client",
+    usedBy: "members",
     aliases: [{ flag: "experimental-warning-unary-request-duration" }],
     help: "Logs a warning if a unary request takes longer than this",
   }),
@@ -121,6 +136,7 @@ export const requestSettings = {
     default: "0s",
     zeroMeans: "10m",
     group: "client",
+    usedBy: "members",
     aliases: [{ flag: "experimental-watch-progress-notify-interval" }],
     help: "Interval between progress notifications to idle watchers that requested them",
   }),
@@ -129,6 +145,7 @@ export const requestSettings = {
     kind: bool,
     default: "false",
     group: "client",
+    usedBy: "members",
     feature: "LeaseCheckpoint",
     help: "Replicates the remaining TTL of leases, so that a new leader does not reset it",
   }),
@@ -137,6 +154,7 @@ export const requestSettings = {
     kind: bool,
     default: "false",
     group: "client",
+    usedBy: "members",
     feature: "LeaseCheckpointPersist",
     help: "Also persists the remaining TTL of leases",
   }),
@@ -147,6 +165,7 @@ export const requestSettings = {
     }),
     default: "periodic",
     group: "compaction",
+    usedBy: "members",
     help: "Whether auto-compaction-retention is a time or a count of revisions; when empty, nothing is compacted automatically",
   }),
   autoCompactionRetention: setting({
@@ -155,6 +174,7 @@ export const requestSettings = {
     default: "0",
     emptyIsDefault: true,
     group: "compaction",
+    usedBy: "members",
     help: "History that automatic compaction keeps: hours or a duration in periodic mode, revisions in revision mode; 0 for no compaction",
   }),
   compactionBatchLimit: setting({
@@ -163,6 +183,7 @@ export const requestSettings = {
     default: "0",
     zeroMeans: "1000",
     group: "compaction",
+    usedBy: "members",
     aliases: [{ flag: "experimental-compaction-batch-limit" }],
     help: "Revisions removed per compaction batch",
   }),
@@ -172,6 +193,7 @@ export const requestSettings = {
     default: "0s",
     zeroMeans: "10ms",
     group: "compaction",
+    usedBy: "members",
     aliases: [{ flag: "experimental-compaction-sleep-interval" }],
     help: "Pause between compaction batches",
   }),

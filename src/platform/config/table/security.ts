@@ -16,6 +16,7 @@ export const securitySettings = {
     kind: bool,
     default: "false",
     group: "security",
+    usedBy: "all",
     help: "Renews certificates of etcdctl certs, and follows revocations and CA rotations; members share the CA's key for it",
   }),
   selfSignedCertValidityYears: setting({
@@ -23,6 +24,7 @@ export const securitySettings = {
     kind: uint,
     default: "1",
     group: "security",
+    usedBy: "all",
     help: "Validity in years of certificates created by auto-tls and peer-auto-tls",
   }),
   cipherSuites: setting({
@@ -30,6 +32,7 @@ export const securitySettings = {
     kind: tlsCipherSuites,
     default: "",
     group: "security",
+    usedBy: "all",
     help: "TLS cipher suites for clients and members, by their IANA names; when empty, a safe default",
   }),
   tlsMinVersion: setting({
@@ -38,6 +41,7 @@ export const securitySettings = {
     default: "TLS1.2",
     emptyIsDefault: true,
     group: "security",
+    usedBy: "all",
     help: "Minimum TLS version",
   }),
   tlsMaxVersion: setting({
@@ -45,6 +49,7 @@ export const securitySettings = {
     kind: choice(["", "TLS1.2", "TLS1.3"], { unknown: tlsVersionUnknown }),
     default: "",
     group: "security",
+    usedBy: "all",
     help: "Maximum TLS version; when empty, the newest supported",
   }),
   cors: setting({
@@ -52,6 +57,7 @@ export const securitySettings = {
     kind: textList,
     default: "*",
     group: "security",
+    usedBy: "all",
     help: "Allowed CORS origins for the HTTP API, * for all",
   }),
   hostWhitelist: setting({
@@ -59,6 +65,7 @@ export const securitySettings = {
     kind: textList,
     default: "*",
     group: "security",
+    usedBy: "all",
     help: "Allowed Host headers for requests without TLS, * for all",
   }),
   authToken: setting({
@@ -66,6 +73,7 @@ export const securitySettings = {
     kind: textSuchAs('simple, jwt with its options, or "" for no tokens'),
     default: "simple",
     group: "auth",
+    usedBy: "members",
     help: "Auth token type: simple, or jwt followed by comma-separated options: sign-method, pub-key, priv-key and ttl",
   }),
   authTokenTtlSeconds: setting({
@@ -73,6 +81,7 @@ export const securitySettings = {
     kind: uint,
     default: "300",
     group: "auth",
+    usedBy: "members",
     help: "TTL of a simple token in seconds since its last use",
   }),
   bcryptCost: setting({
@@ -80,6 +89,7 @@ export const securitySettings = {
     kind: uint,
     default: "10",
     group: "auth",
+    usedBy: "members",
     help: "Cost of hashing a password, 4 to 31; each increment doubles the time",
   }),
   limitsFile: setting({
@@ -87,6 +97,7 @@ export const securitySettings = {
     kind: textSuchAs("the path of a readable YAML file"),
     default: "",
     group: "auth",
+    usedBy: "members",
     help: "YAML file with per-user limits, reloaded when it changes. Upstream etcd has no such setting",
   }),
   auditLog: setting({
@@ -94,6 +105,7 @@ export const securitySettings = {
     kind: textSuchAs("journal, stderr, or the path of a file, with a slash in it"),
     default: "",
     group: "auth",
+    usedBy: "members",
     help: "Output of the audit log, which has a line for each client request: journal, stderr, or the path of a file; none when empty. Upstream etcd has no such setting",
   }),
 };

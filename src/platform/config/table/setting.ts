@@ -43,6 +43,8 @@ export interface Setting<T> {
   /** The default as a user would write it. `kind` parses it like any given value. */
   readonly default: string;
   readonly group: Group;
+  /** The roles on which it has an effect. A reverse proxy warns about settings for members. */
+  readonly usedBy: "members" | "proxies" | "all";
   /** One or two sentences without a full stop at the end; other settings are named without dashes. */
   readonly help: string;
   /** The dotted path of the key in a YAML file, or null if a file cannot set it. The default is the flag's name. */
