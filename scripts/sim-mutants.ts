@@ -37,7 +37,7 @@ async function runSeeds(mutant: Mutant, seeds: readonly string[]): Promise<Verdi
     mutant.simulation === "replicas"
       ? ["test/sim/replicas/run.ts", "--minutes", "Infinity"]
       : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
-  if (mutant.simulation === "proxies") simulation.push("--proxies");
+  if (mutant.simulation === "proxies" || mutant.simulation === "forwarding") simulation.push(`--${mutant.simulation}`);
   const program = mutant.script === undefined ? [...simulation, ...seeds] : ["--test-reporter=tap", mutant.script];
   const run = ["--import", "./test/sim/mutants/load-mutant.ts", ...program];
   const env = { ...process.env, MUTANT: mutant.name };

@@ -37,7 +37,7 @@ async function countWatchers(member: ClusterMember): Promise<number> {
 }
 
 for (const kind of kinds) {
-  test(`${kind} proxy: a member checks each watcher of a shared watch, and one that it rejects keeps its position`, async (t) => {
+  test(`${kind} proxy: a member checks each of several identical watchers, and one that it rejects keeps its position`, async (t) => {
     const { member, connect } = await start(t, kind);
     const ctl = async (...commands: string[]) => {
       const [file, ...first] = ownCommand("etcdctl");
@@ -72,7 +72,8 @@ for (const kind of kinds) {
     };
     const app = await logIn("app");
     const [{ watching }] = await Promise.all([watch(app), watch(app), watch(app), watch(await logIn("root"))]);
-    await eventually("each identity has one watch", async () => (await countWatchers(member)) === 2);
+    const count = kind === "grpc" ? 2 : 4;
+    await eventually(`the member has ${count} watches`, async () => (await countWatchers(member)) === count);
     assert.match((await watch()).reason, /user name is empty/);
     await ctl("role revoke-permission r k");
     assert.match((await watch(app)).reason, /permission denied/);

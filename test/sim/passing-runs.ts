@@ -6,6 +6,7 @@ import { parentPort, Worker, workerData } from "node:worker_threads";
 import { describeFailure } from "./cluster/report.ts";
 import { type RunReport, SimulatedCluster } from "./cluster/simulated-cluster.ts";
 import { DisasterRun } from "./disaster/disaster-run.ts";
+import { ForwardingRun } from "./forwarding/forwarding-run.ts";
 import { ProxyRun } from "./proxies/proxy-run.ts";
 
 const minutes = 0.5;
@@ -13,7 +14,13 @@ const minutes = 0.5;
 /** Simulates a cluster with each seed. @throws {AssertionError} At the first that fails a check. */
 export async function passingRuns(
   seeds: readonly number[],
-  options: { damagesData?: boolean; isDisaster?: boolean; losesAllData?: boolean; hasProxies?: boolean } = {},
+  options: {
+    damagesData?: boolean;
+    isDisaster?: boolean;
+    losesAllData?: boolean;
+    hasProxies?: boolean;
+    isForwarding?: boolean;
+  } = {},
 ): Promise<RunReport[]> {
   const worker = new Worker(import.meta.filename, { workerData: { seeds, ...options } });
   const [reports] = await once(worker, "message");
@@ -21,7 +28,8 @@ export async function passingRuns(
 }
 
 if (parentPort !== null) {
-  const Simulation = workerData.hasProxies ? ProxyRun : workerData.isDisaster ? DisasterRun : SimulatedCluster;
+  const Proxied = workerData.isForwarding ? ForwardingRun : workerData.hasProxies ? ProxyRun : undefined;
+  const Simulation = Proxied ?? (workerData.isDisaster ? DisasterRun : SimulatedCluster);
   const reports: RunReport[] = [];
   for (const seed of workerData.seeds as number[]) {
     const { damagesData = false, losesAllData = false } = workerData;

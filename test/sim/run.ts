@@ -1,10 +1,11 @@
-// `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--damage | --disaster | --proxies] [--trace]`:
-// clusters in simulated time, one for each seed from the given one on. The same seed repeats a run exactly. Exit 1 with
-// the seed, the failed check and the end of the trace.
+// `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--damage | --disaster | --proxies |
+// --forwarding] [--trace]`: clusters in simulated time, one for each seed from the given one on. The same seed repeats
+// a run exactly. Exit 1 with the seed, the failed check and the end of the trace.
 import { parseArgs } from "node:util";
 import { describeFailure, summary } from "./cluster/report.ts";
-import { SimulatedCluster } from "./cluster/simulated-cluster.ts";
+import { type RunReport, SimulatedCluster } from "./cluster/simulated-cluster.ts";
 import { DisasterRun } from "./disaster/disaster-run.ts";
+import { ForwardingRun, rareStates } from "./forwarding/forwarding-run.ts";
 import { ProxyRun } from "./proxies/proxy-run.ts";
 
 const { values } = parseArgs({
@@ -15,16 +16,20 @@ const { values } = parseArgs({
     damage: { type: "boolean", default: false },
     disaster: { type: "boolean", default: false },
     proxies: { type: "boolean", default: false },
+    forwarding: { type: "boolean", default: false },
     trace: { type: "boolean", default: false },
     "until-failure": { type: "boolean", default: false },
   },
 });
 const firstSeed = values.seed === undefined ? Math.floor(Date.now() % 1_000_000_000) : Number(values.seed);
-const reports = [];
+const Proxied = values.forwarding ? ForwardingRun : values.proxies ? ProxyRun : undefined;
+const Simulation = Proxied ?? (values.disaster ? DisasterRun : SimulatedCluster);
+/** A run with this many seeds has to reach every rare state. */
+const longRunSeeds = 2_000;
+const reports: RunReport[] = [];
 for (let run = 0; run < Number(values.runs); run++) {
   const seed = firstSeed + run;
   const print = values.trace ? { print: (line: string) => console.log(line) } : {};
-  const Simulation = values.proxies ? ProxyRun : values.disaster ? DisasterRun : SimulatedCluster;
   const cluster = new Simulation({ seed, minutes: Number(values.minutes), damagesData: values.damage, ...print });
   const report = await cluster.run();
   reports.push(report);
@@ -34,3 +39,9 @@ for (let run = 0; run < Number(values.runs); run++) {
   if (values["until-failure"]) break;
 }
 console.log(summary(reports));
+if (values.forwarding && reports.length >= longRunSeeds) {
+  for (const state of rareStates.filter((one) => !reports.some(({ faults }) => faults.has(one)))) {
+    console.error(`no run has reached this state: ${state}`);
+    process.exitCode = 1;
+  }
+}

@@ -4,7 +4,7 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 /** Limits for connections to members. `policyLimits` has the times after which a member counts as stalled. */
-export const upstreamLimits = {
+export const memberLimits = {
   /** The interval of polls, for a member that does not push its reports or has stalled. */
   pollMs: 1_000,
   /** A connection is closed if nothing arrives for this long although a response is due. */
@@ -31,8 +31,6 @@ export const upstreamLimits = {
   worseMs: { silent: 150, stalled: 1_500, unhealthy: 3_000, slowDisk: 10_000 },
   /** An election is usually over within this time. */
   electionMs: 3_000,
-  /** Watches return to the preferred member once it has been healthy for this long. */
-  returnMs: 30_000,
   /** A member is near if its round trip is at most twice the shortest one plus this time. */
   nearMs: 10,
   /** New clients go to the next member once the preferred one has this many streams more. */
@@ -53,7 +51,7 @@ export const streamLimits = {
   watcherBytes: 1_000,
   /** Larger responses wait for memory before they are read, or pass in pieces. */
   smallResponseBytes: 16 * kib,
-  /** A larger watch response passes in pieces, unless it is shared. */
+  /** A larger watch response passes in pieces, unless the proxy has to read it. */
   watchResponseBytesMax: 1 * mib,
   /** As at a member. */
   watchersPerStreamMax: 100_000,
@@ -66,23 +64,11 @@ export const streamLimits = {
   progressMs: 30_000,
   /** The pause before a progress request is repeated. */
   progressRetryMs: 250,
-  /** Limits for a stream that several clients share. A member would end it for a request that is too large. */
-  sharedWatchesMax: 10_000,
-  sharedRequestBytesMax: 64 * kib,
-  /** A client's stream is not shared if it has more watches than this that no other stream has. */
-  movedWatchesMax: 100,
-  /** The time limit of a move to another stream. Until it ends, a member counts the watches twice. */
-  moveMs: 2_000,
-  /** The pauses after a move has failed, after a member has rejected it, and after a client has had to stop sharing. */
-  movePauseMs: 5_000,
-  rejectedMovePauseMs: 300_000,
-  separationMs: 30_000,
+  /** Without ordered progress: an event arrives within this time after a progress response that has overtaken it. */
+  overtakenMsMax: 15_000,
+  /** The pause before the read is repeated that shows whether the cluster's revision has gone back. */
+  revertRetryMs: 1_000,
 } as const;
-
-/** Limits a watch response that is buffered for several watchers, and the backlog of a client that shares. */
-export function watchBufferBytes(budgetBytes: number): number {
-  return Math.min(16 * mib, budgetBytes / 16);
-}
 
 /** The connection window exceeds the sum of the stream windows, so that a client that does not read blocks no other. */
 export function memberHttp2Limits(budgetBytes: number): Http2Limits {

@@ -17,6 +17,13 @@ export const proxyLimits = {
   eventBytes: 600,
   /** The share of the memory budget for the events of one revision, which are then encoded again. */
   revisionShare: 1 / 3,
+  /** A stream with more different watches is not shared. When it leaves the others, each has to be created again. */
+  sharedWatchesMax: 16,
+  /** A stream is not shared for this long after it has left the others, or after its client has been too slow. */
+  unsharedMs: 5_000,
+  /** The backlog of a client that shares its watches, and the limit of that as a part of the memory budget. */
+  sharedBacklogBytesMax: 16 * mib,
+  sharedBacklogShare: 1 / 16,
   /** The pause before a failed member is dialled again, while others can serve. */
   failureWaitMs: 2_000,
   /** Idle time before the kernel sends TCP keepalive probes to a member. */

@@ -187,7 +187,7 @@ export class ClusterProxy {
 
   /** See `ClusterReport.trustDigest`. */
   trustDigestAt(url: string): string | undefined {
-    return this.#pool.fit.find((upstream) => upstream.url === url)?.state?.trustDigest;
+    return this.#pool.fit.find((member) => member.url === url)?.state?.trustDigest;
   }
 
   listConditions(): Finding[] {

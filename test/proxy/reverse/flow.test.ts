@@ -22,7 +22,7 @@ test("cancellations propagate to the member", async (t) => {
     return Number(/^etcd_debugging_mvcc_watcher_total (\d+)$/m.exec(page?.body ?? "")?.[1]);
   };
   const watches = ["a", "a", "b", "c"].map((key) => new SteadyWatch(proxy.client, 0, Buffer.from(key)));
-  await eventually("the member has them", async () => (await watchers()) === 3);
+  await eventually("the member has them", async () => (await watchers()) === 4);
   for (const watch of watches) watch.stop();
   await eventually("the member has none", async () => (await watchers()) === 0);
 });

@@ -34,7 +34,8 @@ export interface RunOptions {
 
 export interface RunReport {
   readonly seed: number;
-  readonly plan: Plan;
+  /** What the seed has chosen. */
+  readonly plan: object;
   readonly simulatedMs: number;
   readonly events: number;
   readonly operations: number;

@@ -14,7 +14,7 @@ export interface Mutant extends Mutation {
   /** Other code that would compensate for the bug, and is removed too. */
   readonly also?: readonly Mutation[];
   /** Which simulation must find it. @default "cluster" */
-  readonly simulation?: "cluster" | "replicas" | "proxies";
+  readonly simulation?: "cluster" | "replicas" | "proxies" | "forwarding";
   /** A test file with a fixed order of events, which must find it instead of a simulation. */
   readonly script?: string;
   /** Number of runs in which it must be found. */

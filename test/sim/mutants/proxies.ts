@@ -16,47 +16,16 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
     replace: "method.isIdempotent === true || isRelayed",
   },
   {
-    name: "a watch resumes one revision late",
-    file: `${watch}/watcher.ts`,
-    find: "BigInt(this.nextRevision)",
-    replace: "BigInt(this.nextRevision + 1)",
+    name: "a resumed watch ends as compacted although only its repeated revision is",
+    file: `${watch}/watch-feed.ts`,
+    find: "if (ahead.length > 0) this.create(ahead, { isExact: true });",
+    replace: "",
+    script: "test/sim/proxies/fleet.test.ts",
   },
   {
-    name: "a watcher that joins a shared watch gets earlier events",
-    file: `${watch}/watch-messages.ts`,
-    find: "if (events.firstRevision >= firstRevision) return events;",
-    replace: "return events;",
-    also: [{ file: `${watch}/event-delivery.ts`, find: "part.lastRevision >= clientRevision", replace: "true" }],
-  },
-  {
-    name: "a watch is shared before it has caught up",
-    file: `${watch}/watch-position.ts`,
-    find: 'this.#nextRevision > this.#createdRevision ? "current" : "replaying"',
-    replace: '"current"',
-    also: [{ file: `${watch}/feed-watches.ts`, find: "kept.position.covers(merged.position)", replace: "true" }],
-  },
-  {
-    name: "streams with different tokens share a feed",
-    file: `${watch}/feed-mover.ts`,
-    find: "formatIdentity(this.feed.caller.metadata)",
-    replace: '""',
-  },
-  {
-    name: "the fragments of two watchers are interleaved",
-    file: `${watch}/event-delivery.ts`,
-    find: "if (!events.isFragment) this.#distribute",
-    replace: "if (true) this.#distribute",
-  },
-  {
-    name: "a failover creates a watch for each watcher",
-    file: `${watch}/feed-watches.ts`,
-    find: "if (watch.watchers.size > 0) this.create(watch.key, [...watch.watchers]);",
-    replace: "for (const one of [...watch.watchers]) this.create(one);",
-  },
-  {
-    name: "a large event ends the sharing of a watch",
-    file: `${watch}/event-delivery.ts`,
-    find: "response.bytes + length > this.#feed.bufferBytesMax",
+    name: "identical watches through a proxy count against a user's limit",
+    file: "src/server/api/user-limits/user-limits.ts",
+    find: 'call.metadata.get("via") === undefined',
     replace: "true",
   },
   {
@@ -73,9 +42,9 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
   },
   {
     name: "progress stops after a failover",
-    file: `${watch}/watch-feed.ts`,
-    find: "holdsBackOthers = isResumed ||",
-    replace: "holdsBackOthers =",
+    file: `${watch}/watcher.ts`,
+    find: "(isExact ? 0 : 1)",
+    replace: "0",
   },
   {
     name: "a short election ends renewals",
@@ -94,18 +63,139 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
     file: `${watch}/client-watches.ts`,
     find: "if (this.#clusterId !== 0n) this.#beginHistory(revision);",
     replace: "",
-  },
-  {
-    name: "a shared feed keeps its memory",
-    file: `${watch}/feed-mover.ts`,
-    find: "this.feed.memory.account.close();",
-    replace: "",
+    also: [
+      { file: `${watch}/revert-check.ts`, find: "if (revision < seenRevision) onReverted(revision);", replace: "" },
+    ],
   },
 ];
 
-export const proxyMutants: readonly Mutant[] = mutants.map((mutant) => ({
-  ...mutant,
-  name: `proxies: ${mutant.name}`,
-  simulation: "proxies",
-  seeds: 300,
-}));
+const sharing = "src/proxy/grpc/services/shared-watches.ts";
+
+const forwardingMutants: typeof mutants = [
+  {
+    name: "a watch resumes one revision late",
+    file: `${watch}/watcher.ts`,
+    find: "(isExact ? 0 : 1)",
+    replace: "-1",
+  },
+  {
+    name: "a resumed or merged watcher gets earlier events",
+    file: `${watch}/watch-messages.ts`,
+    find: "if (events.firstRevision >= firstRevision) return events;",
+    replace: "return events;",
+  },
+  {
+    name: "a large response repeats the last revision",
+    file: `${watch}/watch-feed.ts`,
+    find: "watch.position.nextRevision < clientRevision && !client.isInsideResponse",
+    replace: "false",
+  },
+  {
+    name: "a watch is shared before it has caught up",
+    file: `${watch}/watch-position.ts`,
+    find: "return areCurrent && isStarted && other.#nextRevision >= this.#undeliveredRevision;",
+    replace: "return true;",
+    also: [{ file: sharing, find: ' || position.state !== "current"', replace: "" }],
+  },
+  {
+    name: "a cancellation is forgotten at a failover",
+    file: `${watch}/client-watches.ts`,
+    find: "const { history } = this.#deps.pool;\n    this.finishCancels();",
+    replace: "const { history } = this.#deps.pool;",
+  },
+  {
+    name: "a watch that is cancelled before its confirmation stays at the member",
+    file: `${watch}/member-watches.ts`,
+    find: "if (!response.canceled) this.#sendCancel(Number(response.watchId));",
+    replace: "",
+  },
+  {
+    name: "a shared renewal ends with the client that began it",
+    file: "src/proxy/core/calls/lease-renewals.ts",
+    find: ", isShared: true }",
+    replace: " }",
+  },
+  {
+    name: "a watch joins one that is a revision ahead",
+    file: `${watch}/watch-position.ts`,
+    find: "other.#nextRevision >= this.#undeliveredRevision",
+    replace: "other.#nextRevision + 1 >= this.#undeliveredRevision",
+  },
+  {
+    name: "progress of etcd 3.4 is trusted regardless of its age",
+    file: `${watch}/watch-position.ts`,
+    find: " || this.#claim.atMs > beforeMs",
+    replace: "",
+  },
+  {
+    name: "watches that differ in their filters are merged",
+    file: `${watch}/watcher.ts`,
+    find: "{ ...request, watchId: 0n, startRevision: 0n }",
+    replace: "{ ...request, watchId: 0n, startRevision: 0n, filters: [] }",
+  },
+  {
+    name: "streams with different tokens share a feed",
+    file: sharing,
+    find: "formatIdentity(this.#feed.caller.metadata)",
+    replace: '""',
+  },
+  {
+    name: "the fragments of two watchers are interleaved",
+    file: sharing,
+    find: " || watcher.allowsFragments",
+    replace: "",
+  },
+  {
+    name: "a stream creates a watch of its own on a shared feed",
+    file: `${watch}/client-watches.ts`,
+    find: "if (clients.size > 1) this.#leave();",
+    replace: "if (false) this.#leave();",
+  },
+  {
+    name: "a new watch begins at a member that lacks its client's write",
+    file: `${watch}/client-watches.ts`,
+    find: "probeProgress(link).then(proceed, proceed);",
+    replace: "queueMicrotask(proceed);",
+  },
+  {
+    name: "the last progress of a rejected watch is one revision ahead",
+    file: `${watch}/client-watches.ts`,
+    find: "revision: nextRevision - 1 }",
+    replace: "revision: nextRevision }",
+  },
+  {
+    name: "watches continue after the members were reverted",
+    file: `${watch}/revert-check.ts`,
+    find: "if (revision < seenRevision) onReverted(revision);",
+    replace: "",
+  },
+  {
+    name: "a member that lags is taken for a reverted cluster",
+    file: `${watch}/revert-check.ts`,
+    find: "if (revision < seenRevision) onReverted(revision);",
+    replace: "onReverted(revision);",
+  },
+  {
+    name: "a feed keeps its memory",
+    file: sharing,
+    find: "this.memory.close();",
+    replace: "this.memory.charge(1);",
+  },
+  {
+    name: "users share a renewal",
+    file: "src/proxy/core/calls/lease-renewals.ts",
+    find: "[waiting, waitingIdentity] : [given, givenIdentity]",
+    replace: '[waiting, ""] : [given, ""]',
+  },
+  {
+    name: "a response stream starts again at another member",
+    file: "src/proxy/core/calls/member-call.ts",
+    find: "hasResponse: this.#hasResponse",
+    replace: "hasResponse: false",
+  },
+];
+
+export const proxyMutants: readonly Mutant[] = [
+  ...mutants.map((mutant) => ({ ...mutant, simulation: "proxies" as const, seeds: 300 })),
+  ...forwardingMutants.map((mutant) => ({ ...mutant, simulation: "forwarding" as const, seeds: 2_000 })),
+].map((mutant) => ({ ...mutant, name: `${mutant.simulation}: ${mutant.name}` }));

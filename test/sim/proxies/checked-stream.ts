@@ -48,6 +48,8 @@ export class CheckedStream {
   #firstPauseMs = Infinity;
   #readingSinceMs = 0;
   #hasResponse = false;
+  /** Whether it has created a second watch, or cancelled one. */
+  #hasChanged = false;
 
   constructor(connection: SimulatedConnection, options: StreamOptions) {
     const { route, members, name, login, requiresLeader } = options;
@@ -64,6 +66,7 @@ export class CheckedStream {
   create(fields: Partial<etcdserverpb.WatchCreateRequest>): void {
     const { accounts, login } = this.#options;
     const request = WatchCreateRequest.create(fields);
+    this.#hasChanged ||= this.model.watchers.size > 0;
     this.creating.push({ request, mustBeRejected: accounts.mustBeRejected(login), sentMs: this.#nowMs });
     this.#log(`creates ${request.key} from ${request.startRevision}`);
     this.#call.send(WatchRequest.create({ createRequest: request }));
@@ -73,6 +76,7 @@ export class CheckedStream {
     const watcher = this.model.watchers.get(watchId);
     if (watcher === undefined || watcher.canceledMs !== undefined) return;
     watcher.canceledMs = this.#nowMs;
+    this.#hasChanged = true;
     // If a restore ends this watch first, the request applies to the one that is being created with its ID.
     for (const one of this.creating)
       if (watchId !== 0n && one.request.watchId === watchId) one.canceledMs = this.#nowMs;
@@ -101,7 +105,7 @@ export class CheckedStream {
   /** Call this often. A stream without a proxy stays at its member, so it may be late if that has failed. */
   checkDelays(): void {
     const world = this.#world;
-    const { route, members, name, accounts, login } = this.#options;
+    const { route, members, name } = this.#options;
     const isLinkFull = world.has("large values") && world.plan.faults.includes("slow link");
     if ((route.name === "direct" || isLinkFull) && world.had(["member"])) return;
     const check = (what: string, dueMs = Infinity): void =>
@@ -110,8 +114,6 @@ export class CheckedStream {
         "service within 5 s",
         `${name} waits for ${what}`,
       );
-    // Once a token is invalid, a proxy cannot replace another client's watch that holds back progress.
-    const hasProgress = !accounts.mayBeRejected(login) || route.name === "direct";
     for (const [id, watcher] of this.model.watchers) {
       const { request, canceledMs, history } = watcher;
       // A member reports no progress until it has reached the start of a watch.
@@ -123,7 +125,7 @@ export class CheckedStream {
       const isDue = isStale || listEvents(watcher, members.revision).length > 0;
       if (isDue) check(`the events of watch ${id}`, this.#dueSinceMs.getOrInsert(watcher, this.#nowMs));
       check(`the cancellation of watch ${id}`, canceledMs);
-      if (request.progressNotify && hasProgress) {
+      if (request.progressNotify) {
         check(
           `a notification for watch ${id}`,
           Math.max(watcher.servedMs, world.healthySinceMs) + 2 * progressNotifyMs,
@@ -131,7 +133,7 @@ export class CheckedStream {
       }
     }
     check("a confirmation", this.creating[0]?.sentMs);
-    if (hasProgress) check("progress", this.#progressDueMs);
+    check("progress", this.#progressDueMs);
   }
 
   get #nowMs(): number {
@@ -216,17 +218,13 @@ export class CheckedStream {
     if (route.name === "direct" && (hasFailure || world.has("large values"))) return;
     this.#check(error.code === Status.unavailable, "a stream ends with Unavailable", error.message);
     const isInsideFragments = this.model.fragments.length > 0;
-    const mayMove =
-      hasFailure || (world.has("large values") && (world.has("small budget") || this.#firstPauseMs < Infinity));
+    const isSlow = this.#firstPauseMs < Infinity || world.has("large values", "small budget");
+    const mayMove = hasFailure || (route.name === "grpc" && (this.#hasChanged || isSlow));
     if (hasFailure && isInsideFragments) this.#count("failover inside a fragmented response");
     else if (hasFailure && (isInsideMessage || this.#afterLarge.size > 0))
       this.#count("failover inside a large response");
-    else if (
-      mayMove &&
-      (accounts.mayBeRejected(login) || (login.user === "limited" && world.has("large values", "small budget")))
-    ) {
-      this.#count("moved watch rejected");
-    } else route.checkSurvival(false, `${name} ends: ${error.message}`);
+    else if (mayMove && accounts.mayBeRejected(login)) this.#count("moved watch rejected");
+    else route.checkSurvival(false, `${name} ends: ${error.message}`);
   }
 
   /** A response that a member's failure has delayed, but that arrives during it, comes from another member. */

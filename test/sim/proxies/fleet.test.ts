@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdErrors } from "../../../src/platform/base/index.ts";
-import { streamLimits } from "../../../src/proxy/core/limits.ts";
+import { proxyLimits } from "../../../src/proxy/grpc/limits.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { healthyLink } from "../world/network.ts";
 import { Accounts } from "./accounts.ts";
@@ -60,12 +60,11 @@ async function simulate(loads: Load[], story: (site: Awaited<ReturnType<typeof s
   assert.ifError(world.error);
 }
 
-test("after a rolling restart, the watches of a fleet return to their members without an error", () =>
+test("after a rolling restart, watches stay where they are, and new connections spread out as before", () =>
   simulate([], async ({ world, members, addProxy, watch, write }) => {
-    for (let n = 0; n < 12; n++) {
-      const route = await addProxy(n < 9 ? "reverse" : "grpc", `proxy${n}`);
-      for (const keys of [["common"], ["common", "quiet"], ["own"]]) await watch(route, keys);
-    }
+    const routes = [];
+    for (let n = 0; n < 9; n++) routes.push(await addProxy("reverse", `proxy${n}`));
+    const first = await Promise.all(routes.map((route) => watch(route, ["common", "quiet"])));
     await write(1);
     const before = members.countWatchers();
     assert.ok(before.every((count) => count > 0));
@@ -75,8 +74,14 @@ test("after a rolling restart, the watches of a fleet return to their members wi
       await members.startAll();
       await write(8);
     }
-    assert.equal(members.countWatchers()[2], 0);
+    const moved = members.countWatchers();
+    assert.equal(moved[2], 0);
     await write(65);
+    assert.deepEqual(members.countWatchers(), moved);
+    await Promise.all(routes.map((route) => watch(route, ["common", "quiet"])));
+    await write(1);
+    for (const stream of first) stream.close({ cancels: true });
+    await world.loop.sleep(500);
     assert.deepEqual(members.countWatchers(), before);
   }));
 
@@ -93,17 +98,36 @@ test("a watch whose token has expired stays where it is", () =>
     assert.deepEqual([first.model.watchers.size, members.countWatchers()[preferred]], [1, 0]);
   }));
 
-test("a quiet watch survives a compaction and a failover beside a watch from the far future", () =>
+test("a quiet watch survives a compaction and a failover, and gets progress from an idle cluster", () =>
   simulate([], async ({ world, members, admin, addProxy, watch, write }) => {
-    const stream = await watch(await addProxy("reverse"), ["quiet"]);
-    stream.create({ key: Buffer.from("common"), startRevision: 2n ** 63n - 1n });
+    const stream = await watch(await addProxy("reverse"), ["quiet", "common"]);
     await write(3);
     await admin.library.maintenance.compact(members.revision);
-    await write(1);
+    await world.loop.sleep(1_000);
     world.note("member");
     await members.stop(members.machines[members.countWatchers().indexOf(2)]!);
-    await write(3);
+    await world.loop.sleep(3_000);
+    stream.requestProgress();
+    await world.loop.sleep(6_000);
+    stream.checkDelays();
+    await write(1);
     assert.equal(stream.model.watchers.size, 2);
+  }));
+
+test("a resumed watch survives a compaction at exactly its next revision", () =>
+  simulate([], async ({ world, members, admin, addProxy, watch, write }) => {
+    const stream = await watch(await addProxy("reverse"), ["common"]);
+    await write(1);
+    const used = members.countWatchers().indexOf(1);
+    const { library } = new Route(world, "direct", memberUrls.toSpliced(used, 1));
+    world.note("member");
+    world.streams.conditions.set(memberUrls[used]!, { isSilent: true });
+    await library.maintenance.compact((await library.put("common", "")).revision);
+    await world.loop.sleep(8_000);
+    world.streams.conditions.clear();
+    await admin.retry(() => admin.library.get("common"));
+    await write(2);
+    assert.equal(stream.model.watchers.get(0n)?.nextRevision, members.revision + 1);
   }));
 
 test("a write that a short partition loses on its way to the leader is served in time", () =>
@@ -115,53 +139,58 @@ test("a write that a short partition loses on its way to the leader is served in
     await world.requireService("a write", Promise.all(writes));
   }));
 
+test("the reverse proxy has a watch at the member for each one of a client", () =>
+  simulate([], async ({ addProxy, watch, write, countWatchers }) => {
+    const route = await addProxy("reverse");
+    for (const keys of [["common"], ["common"], ["common", "common"]]) await watch(route, keys);
+    await write(35);
+    assert.equal(countWatchers(), 4);
+  }));
+
 for (const extra of [0, 1]) {
-  const count = streamLimits.movedWatchesMax + extra;
-  test(`a stream with ${count} unique watches shares ${extra === 0 ? "its common one" : "nothing"}`, () =>
-    simulate([], async ({ addProxy, watch, write, countWatchers }) => {
-      const route = await addProxy("reverse");
-      await watch(route, [...Array.from({ length: count }, (_, n) => `own${n}`), "common"]);
-      await watch(route, ["common"]);
+  const count = proxyLimits.sharedWatchesMax + extra;
+  test(`gRPC proxy: streams with the same ${count} watches share ${extra === 0 ? "them, without any write" : "nothing"}`, () =>
+    simulate([], async ({ world, members, addProxy, watch, write, countWatchers }) => {
+      const route = await addProxy("grpc");
+      const keys = ["common", ...Array.from({ length: count - 1 }, (_, n) => `quiet${n}`)];
+      await Promise.all([keys, keys, keys.toReversed()].map((own) => watch(route, own, BigInt(members.revision + 1))));
+      await world.loop.sleep(proxyLimits.unsharedMs + 1_000);
+      assert.equal(countWatchers(), extra === 0 ? count : 3 * count);
       await write(7);
-      assert.equal(countWatchers(), count + 1 + extra);
     }));
 }
 
-test("a request that a member might find too large is not sent on a shared stream", () =>
-  simulate([], async ({ addProxy, watch, write, countWatchers }) => {
-    const route = await addProxy("reverse");
-    const [first] = [await watch(route, ["common"]), await watch(route, ["common"])];
+test("gRPC proxy: a stream shares nothing while it has a watch of its own, and keeps its quiet watches", () =>
+  simulate([], async ({ members, admin, addProxy, watch, write, countWatchers }) => {
+    const route = await addProxy("grpc");
+    const [first] = [await watch(route, ["common", "quiet"]), await watch(route, ["common", "quiet"])];
+    await write(7);
+    assert.equal(countWatchers(), 2);
+    await admin.library.maintenance.compact(members.revision);
+    first.create({ key: Buffer.from("own") });
+    await write(7);
+    assert.deepEqual([countWatchers(), first.model.watchers.size], [5, 3]);
+    first.cancel(2n);
     await write(1);
-    assert.equal(countWatchers(), 1);
-    first.create({ key: Buffer.alloc(streamLimits.sharedRequestBytesMax, "k") });
-    await write(2);
+    assert.equal(countWatchers(), 2);
+    first.cancel(1n);
+    await write(7);
     assert.equal(countWatchers(), 3);
   }));
 
+test("gRPC proxy: a client that stops reading delays no other, and shares again when it has caught up", () =>
+  simulate(["small budget"], async ({ addProxy, watch, write, countWatchers }) => {
+    const route = await addProxy("grpc");
+    const [slow] = [await watch(route, ["common"]), await watch(route, ["common"])];
+    slow.setPaused(true);
+    await write(25, "x".repeat(150_000));
+    assert.equal(countWatchers(), 2);
+    slow.setPaused(false);
+    await write(7);
+    assert.equal(countWatchers(), 1);
+  }));
+
 for (const kind of ["reverse", "grpc"] as const) {
-  test(`${kind} proxy: a watch is shared between streams that also have others, without any write`, () =>
-    simulate([], async ({ world, members, addProxy, watch, write, countWatchers }) => {
-      const route = await addProxy(kind);
-      await Promise.all(
-        Array.from({ length: 20 }, (_, n) => watch(route, [`own${n}`, "common"], BigInt(members.revision + 1))),
-      );
-      await world.loop.sleep(500);
-      assert.equal(countWatchers(), 21);
-      await write(7);
-    }));
-
-  test(`${kind} proxy: a client that stops reading delays no other, and shares again when it has caught up`, () =>
-    simulate(["small budget"], async ({ addProxy, watch, write, countWatchers }) => {
-      const route = await addProxy(kind);
-      const [slow] = [await watch(route, ["common"]), await watch(route, ["common"])];
-      slow.setPaused(true);
-      await write(25, "x".repeat(150_000));
-      assert.equal(countWatchers(), 2);
-      slow.setPaused(false);
-      await write(31);
-      assert.equal(countWatchers(), 1);
-    }));
-
   test(`${kind} proxy: renewals that require a leader fail when the cluster stays without one`, () =>
     simulate([], async ({ world, members, admin, addProxy }) => {
       const { LeaseGrant, LeaseKeepAlive } = services["etcdserverpb.Lease"];

@@ -7,15 +7,15 @@ import { passingRuns } from "../passing-runs.ts";
 
 const options = { hasProxies: true };
 const rareStates = [
+  "a new watch waits for its member to catch up",
   "failover inside a fragmented response",
   "failover inside a large response",
   "failover with a cancellation pending",
   "failover with a creation pending",
   "failover with a progress request pending",
   "Lock or Campaign repeated",
+  "moved a watch stream: changed watches",
   "moved a watch stream: identical watches",
-  "moved a watch stream: large response",
-  "moved a watch stream: slow client",
   "moved watch rejected",
   "watch compacted",
   "watch ended by a restore",
@@ -24,7 +24,10 @@ const rareStates = [
 
 test("known seeds pass all checks, reach every rare state, and repeat exactly", async (t) => {
   const reports = await passingRuns(
-    [3, 9, 10, 12, 16, 182, 483, 495, 1_344, 50_031, 50_042, 50_060, 50_093, 50_119, 101_391, 117_557, 132],
+    [
+      3, 9, 10, 12, 14, 16, 21, 22, 24, 28, 182, 483, 495, 1_344, 50_031, 50_042, 50_060, 50_093, 50_119, 101_391,
+      117_557, 132,
+    ],
     options,
   );
   t.diagnostic(summary(reports));

@@ -12,7 +12,7 @@ const range = (key: string, end = "") => ({ key: Buffer.from(key), rangeEnd: Buf
 const largeValues = range("/large/", "/large0");
 const users: readonly User[] = ["reader", "reader", "reader", "reader", "revoked", "revoked", "stranger", ""];
 
-/** A run has only a few kinds of watches, so that identical ones are frequent. */
+/** A run has only a few kinds of watches, so that identical ones are frequent. test/sim/forwarding varies them more. */
 export function drawWatchKinds(random: Random): WatchKind[] {
   return [range("a", "z"), pick(random, [range("b"), range("quiet")]), largeValues, range("/large/", "c")].map(
     (keys) => ({
@@ -83,7 +83,7 @@ export async function runWatchProgram(
   }
 }
 
-/** Opens more identical watches than their user may have at a member. Shared, they must all keep running. */
+/** Opens more identical watches than their user may have. Through a proxy they count once, so all must run. */
 export async function watchBeyondLimit(context: WatchContext, isOver: () => boolean): Promise<void> {
   const { route, accounts } = context;
   const login = await accounts.logIn("limited");

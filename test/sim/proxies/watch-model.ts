@@ -22,13 +22,13 @@ export class WatchModel {
   readonly watchers = new Map<bigint, ModelWatcher>();
   /** The fragments of the current response. */
   readonly fragments: Response[] = [];
-  readonly #members: Members;
+  readonly #members: Pick<Members, "histories">;
   readonly #world: World;
   readonly #name: string;
   /** The highest revision that the stream has been told of, by cluster ID. */
   readonly #revisions = new Map<bigint, number>();
 
-  constructor(world: World, members: Members, name: string) {
+  constructor(world: World, members: Pick<Members, "histories">, name: string) {
     this.#world = world;
     this.#members = members;
     this.#name = name;
@@ -82,6 +82,8 @@ export class WatchModel {
     const lowest = Math.max(known, ...watchers.map(({ nextRevision }) => nextRevision - 1));
     this.#check(revision >= lowest, "progress never goes back", `${revision} after ${lowest}`);
     for (const watcher of watchers) {
+      const highest = Math.max(1, watcher.history.length - 1);
+      this.#check(revision <= highest, "progress never passes the cluster", `${revision} in a cluster at ${highest}`);
       const missing = listEvents(watcher, revision);
       this.#check(missing.length === 0, "progress never runs ahead", `${revision} before ${formatEvents(missing)}`);
       watcher.nextRevision = revision + 1;
@@ -99,7 +101,7 @@ export class WatchModel {
 }
 
 /** The events that a watcher has yet to get, up to this revision. */
-export function listEvents({ request, history, nextRevision }: ModelWatcher, lastRevision: number) {
+export function listEvents({ request, history, nextRevision }: Omit<ModelWatcher, "servedMs">, lastRevision: number) {
   const [first, end] = [request.key.toString(), request.rangeEnd.toString()];
   const isWatched = ({ key, value }: Change): boolean =>
     (end === "" ? key === first : key >= first && key < end) &&

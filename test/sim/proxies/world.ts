@@ -1,3 +1,4 @@
+import { setFlagsFromString } from "node:v8";
 import { type LogFields, type Logger, MemoryBudget } from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { SimulationFailure } from "../cluster/failure.ts";
@@ -9,6 +10,10 @@ import { StreamNetwork } from "../world/stream-network.ts";
 import { Trace } from "../world/trace.ts";
 import { VirtualLoop } from "../world/virtual-loop.ts";
 import { type FaultClass, type Load, makeProxyPlan, type ProxyPlan } from "./plan.ts";
+
+// Without Node's pool, small buffers are in V8's heap. `Buffer.copy` moves them out, and Node 26.15 aborts if that
+// causes a garbage collection within a fast API call.
+setFlagsFromString("--no-turbo-fast-api-calls");
 
 export type Process = ReturnType<World["startProcess"]>;
 

@@ -2,7 +2,7 @@ import { formatTimeout } from "../../../client/light/index.ts";
 import { decideRetry, isRepeatable } from "../../../client/policy/index.ts";
 import { etcdErrors, type MonotonicMs, type Reservation, type Timer } from "../../../platform/base/index.ts";
 import { type LargeMessage, StatusCode, StatusError } from "../../../wire/grpc/index.ts";
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 import type { Member } from "../members/member.ts";
 import { chooseLane, type MemberLink } from "../members/member-link.ts";
 import type { ClientSession, MemberPool } from "../members/member-pool.ts";
@@ -104,7 +104,7 @@ export class MemberCall {
       onLarge: (head) => deliver(stream.passLarge(head)),
       onEnd: (failure) => {
         this.#hasMoved ||= failure?.kind === "stalled";
-        if (failure !== undefined && this.#mayRetry(failure, link.upstream)) this.#acquire();
+        if (failure !== undefined && this.#mayRetry(failure, link.member)) this.#acquire();
         // A write has been applied by now. "Too many requests" would invite a retry; a timeout leaves the outcome open.
         else this.#end(failure?.kind === "no memory" && !isRepeatable(path) ? etcdErrors.Timeout : failure);
       },
@@ -115,14 +115,14 @@ export class MemberCall {
     if (kind !== "watch") stream.finish();
   }
 
-  #mayRetry({ kind, code, message }: StreamFailure, upstream: Member): boolean {
+  #mayRetry({ kind, code, message }: StreamFailure, member: Member): boolean {
     const { path, message: request } = this.#request;
     const isFromLearner = message === etcdErrors.NotSupportedForLearner.message;
     // A full disk or damaged data may affect only this member, so the client's next call goes elsewhere.
     const mayBeLocal =
       code === StatusCode.unavailable || code === StatusCode.dataLoss || message === etcdErrors.NoSpace.message;
-    const hasLeft = kind === "status" && (mayBeLocal || isFromLearner) && this.#pool.leave(this.#session, upstream);
-    if (++this.#attempts >= upstreamLimits.attemptsMax || (kind === "status" && !hasLeft)) return false;
+    const hasLeft = kind === "status" && (mayBeLocal || isFromLearner) && this.#pool.leave(this.#session, member);
+    if (++this.#attempts >= memberLimits.attemptsMax || (kind === "status" && !hasLeft)) return false;
     const failure =
       kind === "unsent" || isFromLearner ? "unprocessed" : code === StatusCode.unavailable ? "unavailable" : "final";
     return decideRetry(methodAt(path), { failure, isRelayed: true, hasResponse: this.#hasResponse, request });

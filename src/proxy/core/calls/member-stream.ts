@@ -64,8 +64,8 @@ interface StreamOptions {
   readonly wholeBytesMax: number;
   readonly receiveBytesMax?: number | undefined;
   onMessage(message: Buffer): void;
-  /** Gets the start of a large message. The rest is discarded unless this calls `passLarge` or `readWhole`. */
-  onLarge(head: Buffer, length: number): void;
+  /** Gets the start of a large message. The rest is discarded unless this calls `passLarge`. */
+  onLarge(head: Buffer): void;
   /** Called once, unless the stream is cancelled. */
   onEnd(failure: StreamFailure | undefined): void;
   onDrain?(): void;
@@ -121,6 +121,10 @@ export class MemberStream implements ResponseReceiver {
     return !this.#stream.isDrainWanted;
   }
 
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
   send(message: Buffer): void {
     const prefix = Buffer.allocUnsafe(prefixBytes);
     prefix[0] = 0;
@@ -170,12 +174,6 @@ export class MemberStream implements ResponseReceiver {
     });
   }
 
-  /** Delivers the current large message to `onMessage` after all. */
-  readWhole(head: Buffer): void {
-    const { leftBytes } = this.#reading as Reading & { kind: "discarding" };
-    this.#readWhole(head.length + leftBytes, head);
-  }
-
   cancel(): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -191,7 +189,7 @@ export class MemberStream implements ResponseReceiver {
   onHead(head: ResponseHead, isLast: boolean): void {
     const error = (head.status > 0 ? checkHeaders(head) : undefined) ?? (isLast ? parseStatus(head) : undefined);
     if (error === undefined && !isLast) return;
-    if (error?.isFromLearner === true) this.link.upstream.markLearner();
+    if (error?.isFromLearner === true) this.link.member.markLearner();
     this.#release();
     this.#trailers = { failure: error && { kind: "status", code: error.code as StatusCode, message: error.message } };
     this.#read();
@@ -252,7 +250,7 @@ export class MemberStream implements ResponseReceiver {
       this.#deliver(this.#takeExactly(reading.length));
     } else if (reading.kind === "head" && this.#queuedBytes >= headBytes) {
       this.#reading = { kind: "discarding", leftBytes: reading.length - headBytes };
-      this.#options.onLarge(this.#takeExactly(headBytes), reading.length);
+      this.#options.onLarge(this.#takeExactly(headBytes));
     } else if (reading.kind === "whole" && this.#queuedBytes > 0) {
       reading.filled += this.#take(reading.message.length - reading.filled)!.copy(reading.message, reading.filled);
       if (reading.filled === reading.message.length) this.#deliver(reading.message);
@@ -273,11 +271,11 @@ export class MemberStream implements ResponseReceiver {
     else this.#readWhole(length);
   }
 
-  #readWhole(length: number, head?: Buffer): void {
-    this.#reserve(length, head).catch(() => this.#end({ ...etcdErrors.RequestTooManyRequests, kind: "no memory" }));
+  #readWhole(length: number): void {
+    this.#reserve(length).catch(() => this.#end({ ...etcdErrors.RequestTooManyRequests, kind: "no memory" }));
   }
 
-  async #reserve(length: number, head: Buffer | undefined): Promise<void> {
+  async #reserve(length: number): Promise<void> {
     const { memory, use } = this.#options;
     // The response to a call is buffered only to be decoded and encoded again.
     const bytes = use.kind === "call" ? 3 * length : length;
@@ -286,7 +284,7 @@ export class MemberStream implements ResponseReceiver {
     this.#reservedBytes = bytes;
     if (this.#isOver) return this.#unreserve();
     const message = Buffer.allocUnsafe(length);
-    this.#reading = { kind: "whole", message, filled: head?.copy(message) ?? 0 };
+    this.#reading = { kind: "whole", message, filled: 0 };
     this.#read();
   }
 

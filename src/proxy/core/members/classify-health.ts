@@ -1,5 +1,5 @@
 // Which members can serve, from what they report about themselves.
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 
 /** A member's response to a probe. */
 export interface MemberReport {
@@ -30,7 +30,7 @@ export type Health = (typeof order)[number];
 export function classifyHealth(report: MemberReport, expected: number): Health {
   if (report.isLearner) return "learner";
   if (report.leader === 0n) return "leaderless";
-  const reached = report.applied + upstreamLimits.behindEntriesMax;
+  const reached = report.applied + memberLimits.behindEntriesMax;
   return report.isStalled === true || reached < report.committed || reached < expected ? "behind" : "fit";
 }
 
@@ -54,22 +54,19 @@ export function isClearlyBetter(other: Condition, than: Condition & { readonly u
   if (other.health !== "fit") return false;
   if (other.impairment < than.impairment) return true;
   if (than.health !== "behind") return than.health !== "fit";
-  return other.impairment === 0 || than.unchangedMs >= upstreamLimits.worseMs.slowDisk;
+  return other.impairment === 0 || than.unchangedMs >= memberLimits.worseMs.slowDisk;
 }
 
 /** Picks among the healthiest candidates one that is near. */
-export function choose<C extends Candidate>(
-  candidates: readonly C[],
-  spillStreams: number = upstreamLimits.spillStreams,
-): C | undefined {
+export function choose<C extends Candidate>(candidates: readonly C[]): C | undefined {
   const usable = candidates.filter(({ health }) => health !== "unfit");
   const healthy = keepLowest(
     keepLowest(usable, ({ health }) => order.indexOf(health)),
     ({ impairment }) => impairment,
   );
-  const nearMs = 2 * Math.min(...healthy.map(({ roundTripMs }) => roundTripMs)) + upstreamLimits.nearMs;
+  const nearMs = 2 * Math.min(...healthy.map(({ roundTripMs }) => roundTripMs)) + memberLimits.nearMs;
   const near = healthy.filter(({ roundTripMs }) => roundTripMs <= nearMs);
-  return keepLowest(near, (one) => Math.floor(one.openStreams / spillStreams) + one.tieBreaker)[0];
+  return keepLowest(near, (one) => Math.floor(one.openStreams / memberLimits.spillStreams) + one.tieBreaker)[0];
 }
 
 function keepLowest<C>(candidates: readonly C[], rate: (candidate: C) => number): C[] {

@@ -1,13 +1,13 @@
 import type { Clock, Timer } from "../../../platform/base/index.ts";
 import { afterAbout } from "../../../platform/base/index.ts";
 import type { Http2ClientConnection } from "../../../wire/http2/index.ts";
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 
 export interface LivenessDeps {
   readonly clock: Clock;
   /** How long a member may accept no data; 0: no timeout. */
   readonly writeTimeoutMs: number;
-  /** How long a member may send nothing although a response is due; 0: `upstreamLimits.silenceMs`. */
+  /** How long a member may send nothing although a response is due; 0: `memberLimits.silenceMs`. */
   readonly readTimeoutMs: number;
 }
 
@@ -37,7 +37,7 @@ export class LivenessCheck {
   /** Call this with a request that a live member responds to at once. */
   expectResponse(): void {
     if (!this.isWaiting) this.#received = { chunks: this.#connection.receivedChunks, forMs: 0 };
-    this.#timer ??= afterAbout(this.#deps.clock, upstreamLimits.pollMs, () => this.#check());
+    this.#timer ??= afterAbout(this.#deps.clock, memberLimits.pollMs, () => this.#check());
   }
 
   stop(): void {
@@ -46,7 +46,7 @@ export class LivenessCheck {
 
   #check(): void {
     const { clock, readTimeoutMs, writeTimeoutMs } = this.#deps;
-    const { pollMs, silenceMs } = upstreamLimits;
+    const { pollMs, silenceMs } = memberLimits;
     const bytes = this.#connection.acceptedBytes;
     if (bytes !== undefined && bytes === this.#accepted.bytes) this.#accepted.forMs += pollMs;
     else this.#accepted = { bytes, forMs: 0 };

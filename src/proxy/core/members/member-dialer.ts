@@ -1,8 +1,8 @@
 import type { Duplex } from "node:stream";
 import type { CallLimit } from "../../../client/policy/index.ts";
 import { errorMessage, type MonotonicMs, type Timer } from "../../../platform/base/index.ts";
-import { upstreamLimits } from "../limits.ts";
-import type { Member, UpstreamDeps } from "./member.ts";
+import { memberLimits } from "../limits.ts";
+import type { Member, MemberDeps } from "./member.ts";
 import { type Lane, MemberLink } from "./member-link.ts";
 
 interface DialerEvents {
@@ -23,8 +23,8 @@ const loopback = /^\w+:\/\/(localhost|127\.0\.0\.1|\[::1\])([:/]|$)/;
 export class MemberDialer {
   /** The connections that accept requests, the oldest first. */
   links: readonly MemberLink[] = [];
-  readonly #upstream: Member;
-  readonly #deps: UpstreamDeps;
+  readonly #member: Member;
+  readonly #deps: MemberDeps;
   readonly #events: DialerEvents;
   readonly #urls: readonly string[];
   /** Includes the connections that are in their handshake or finish their last requests. */
@@ -40,12 +40,12 @@ export class MemberDialer {
   #soonMs: MonotonicMs = 0;
   #isStopped = false;
 
-  constructor(upstream: Member, deps: UpstreamDeps, events: DialerEvents) {
-    this.#upstream = upstream;
+  constructor(member: Member, deps: MemberDeps, events: DialerEvents) {
+    this.#member = member;
     this.#deps = deps;
     this.#events = events;
     // Many members also advertise a loopback URL, which on another host is this proxy or another member.
-    this.#urls = upstream.urls.toSorted((a, b) => Number(loopback.test(a)) - Number(loopback.test(b)));
+    this.#urls = member.urls.toSorted((a, b) => Number(loopback.test(a)) - Number(loopback.test(b)));
     this.#url = this.#urls[0]!;
     this.#dial("common");
   }
@@ -64,7 +64,7 @@ export class MemberDialer {
    */
   link(lane: Lane): MemberLink | undefined {
     for (const link of this.links) if (link.lane === lane && link.connection.hasRoom && !link.isSilent) return link;
-    const mayGrow = this.links.length > 0 && this.links.length < upstreamLimits.connectionsMax;
+    const mayGrow = this.links.length > 0 && this.links.length < memberLimits.connectionsMax;
     if (mayGrow && this.#deps.clock.monotonicMs() >= (this.#refusesUntilMs ?? 0)) this.#dial(lane);
     const free = this.links.filter(({ connection }) => connection.hasRoom);
     const shared = free.find(({ isSilent }) => !isSilent);
@@ -120,7 +120,7 @@ export class MemberDialer {
     const onLate = (): void => {
       const reason = `no connection within ${dialTimeoutMs} ms`;
       dial.isLate = true;
-      dial.timer = clock.after(Math.max(0, upstreamLimits.lateDialMs - dialTimeoutMs), () => fail(reason));
+      dial.timer = clock.after(Math.max(0, memberLimits.lateDialMs - dialTimeoutMs), () => fail(reason));
       this.#failed(url, reason);
     };
     const onReady = (): void => {
@@ -143,7 +143,7 @@ export class MemberDialer {
   ): MemberLink {
     const link: MemberLink = new MemberLink(socket, {
       ...dial,
-      upstream: this.#upstream,
+      member: this.#member,
       deps: this.#deps,
       findHealthy: this.#events.findHealthy,
       onClosed: () => {
@@ -183,7 +183,7 @@ export class MemberDialer {
   #failed(url: string, reason: string): void {
     if (this.#isStopped) return;
     const { clock, failureWaitMs, fraction } = this.#deps;
-    const { redialMs, redialMsMax } = upstreamLimits;
+    const { redialMs, redialMsMax } = memberLimits;
     const nowMs = clock.monotonicMs();
     const jitter = 1 - fraction() / 2;
     if (this.links.length > 0) this.#refusesUntilMs = nowMs + redialMsMax * jitter;

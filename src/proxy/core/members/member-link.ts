@@ -11,9 +11,9 @@ import {
 } from "../../../client/policy/index.ts";
 import type { Reservation } from "../../../platform/base/index.ts";
 import { type HeaderPair, Http2ClientConnection } from "../../../wire/http2/index.ts";
-import { streamLimits, upstreamLimits } from "../limits.ts";
+import { memberLimits, streamLimits } from "../limits.ts";
 import { LivenessCheck } from "./liveness-check.ts";
-import type { Member, UpstreamDeps } from "./member.ts";
+import type { Member, MemberDeps } from "./member.ts";
 import { probeProgress } from "./probe.ts";
 
 /**
@@ -29,8 +29,8 @@ export function chooseLane({ account }: Reservation, isRenewal = false): Lane {
 }
 
 interface LinkOptions {
-  readonly upstream: Member;
-  readonly deps: UpstreamDeps;
+  readonly member: Member;
+  readonly deps: MemberDeps;
   readonly url: string;
   readonly lane: Lane;
   /** The member's SETTINGS have arrived. The kernel accepts connections even for a process that hangs. */
@@ -45,8 +45,8 @@ interface LinkOptions {
 
 /** One HTTP/2 connection to a member, which `client/policy` monitors like that of any client. */
 export class MemberLink implements MemberConnection {
-  readonly upstream: Member;
-  readonly deps: UpstreamDeps;
+  readonly member: Member;
+  readonly deps: MemberDeps;
   readonly endpoint: string;
   readonly authority: string;
   readonly lane: Lane;
@@ -68,7 +68,7 @@ export class MemberLink implements MemberConnection {
   constructor(socket: Duplex, options: LinkOptions) {
     const { deps, url, onReady, onLeaving } = options;
     const { clock, onInternalError, http2Limits: limits } = deps;
-    this.upstream = options.upstream;
+    this.member = options.member;
     this.deps = deps;
     this.endpoint = url;
     this.authority = url.startsWith("unix") ? "localhost" : url.trim().replace(/^\w+:\/\/|\/.*/g, "");
@@ -105,7 +105,7 @@ export class MemberLink implements MemberConnection {
         this.#noteFailedProbe();
         const healthy = await options.findHealthy(limit);
         // The member is well and this connection is alive, so it is only busy.
-        return healthy.upstream === this.upstream && !this.isSilent ? this : healthy;
+        return healthy.member === this.member && !this.isSilent ? this : healthy;
       },
       confirmLeaving: (limit) => this.#confirmLeaving(limit),
       onClosed() {},
@@ -136,7 +136,7 @@ export class MemberLink implements MemberConnection {
   #guard(use: ConnectionUse): ConnectionUse {
     const { kind, onStall, requestBytes } = use;
     const cancel = (reason: ClientError): void => {
-      if (this.upstream.mayFailCandidates) use.cancel(reason);
+      if (this.member.mayFailCandidates) use.cancel(reason);
     };
     return { kind, onStall, requestBytes, cancel };
   }
@@ -144,9 +144,9 @@ export class MemberLink implements MemberConnection {
   #register(use: ConnectionUse): () => void {
     const release = this.monitor.add(use);
     if (use.kind !== "stream" || use.onStall !== "move") return release;
-    this.upstream.movables.add(use);
+    this.member.movables.add(use);
     return () => {
-      this.upstream.movables.delete(use);
+      this.member.movables.delete(use);
       release();
     };
   }
@@ -155,16 +155,16 @@ export class MemberLink implements MemberConnection {
   useBeside(request: ConnectionUse): () => void {
     const use = request.isCandidate === true ? this.#guard(request) : request;
     const release = this.#register(use);
-    this.upstream.separate.set(use, this);
+    this.member.separate.set(use, this);
     return () => {
-      this.upstream.separate.delete(use);
+      this.member.separate.delete(use);
       release();
     };
   }
 
   /** Call this when the connection is lost. Nothing monitors the requests beside it any more, so they end soon too. */
   endBeside(): void {
-    const { separate } = this.upstream;
+    const { separate } = this.member;
     if (separate.size === 0) return;
     this.deps.clock.after(policyLimits.writeGraceMs, () => {
       const reason = new ClientError({ code: Status.unavailable, message: "the connection to the member was lost" });
@@ -193,7 +193,7 @@ export class MemberLink implements MemberConnection {
 
   /** Closes a connection that seems dead. The member may only be paused, so it stays for calls that must not fail. */
   giveUp(reason: string): void {
-    const isKept = this.#candidates.size > 0 && !this.upstream.mayFailCandidates;
+    const isKept = this.#candidates.size > 0 && !this.member.mayFailCandidates;
     this.#isGivenUp = true;
     this.liveness.stop();
     if (!isKept) this.connection.destroy(reason);
@@ -203,12 +203,12 @@ export class MemberLink implements MemberConnection {
 
   /** Members that are slow together recover at different moments, so one response from another proves little. */
   async #confirmLeaving(limit: CallLimit): Promise<boolean> {
-    const { upstream } = this;
-    const { silent, stalled } = upstreamLimits.worseMs;
+    const { member } = this;
+    const { silent, stalled } = memberLimits.worseMs;
     await limit.pause(silent);
     if (this.isSilent) return true;
-    if (upstream.worseMs > 0) await limit.pause(Math.ceil(stalled - upstream.worseMs) + 1);
-    return upstream.health !== "fit" && upstream.worseMs >= stalled;
+    if (member.worseMs > 0) await limit.pause(Math.ceil(stalled - member.worseMs) + 1);
+    return member.health !== "fit" && member.worseMs >= stalled;
   }
 
   #noteFailedProbe(): void {
@@ -222,10 +222,10 @@ export class MemberLink implements MemberConnection {
     // A paused member would read all pings at once, and close the connection because they are too many.
     if (this.#isGivenUp) return;
     // A fleet must not add to the load of members that have already reported their failure.
-    const { reportsFailure } = this.upstream;
+    const { reportsFailure } = this.member;
     const sendsRequest = this.connection.hasFreeStream && !reportsFailure;
     const nowMs = this.deps.clock.monotonicMs();
-    if (sendsRequest || nowMs - this.#pingedMs >= upstreamLimits.pingMs) {
+    if (sendsRequest || nowMs - this.#pingedMs >= memberLimits.pingMs) {
       this.#pingedMs = nowMs;
       this.connection.ping();
       this.liveness.expectResponse();

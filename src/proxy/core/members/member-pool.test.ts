@@ -117,7 +117,7 @@ function setUp(t: TestContext) {
       await clock.advance(50);
     }
   };
-  const session = { upstream: undefined };
+  const session = { member: undefined };
   /** Resolves with the name of the member or the error, and the time that the call took. */
   const call = async (path: string, memory = unlimitedReservation()) => {
     const startMs = clock.monotonicMs();
@@ -225,7 +225,7 @@ test("writes and watches leave a stalled member later if the others have slow di
   a.impairment = b.impairment = 1;
   await connect();
   const cancel = t.mock.fn();
-  pool.upstreams[0]!.dialer.links[0]!.use({ ...methodAt(watch).use, requestBytes: 0, cancel });
+  pool.members[0]!.dialer.links[0]!.use({ ...methodAt(watch).use, requestBytes: 0, cancel });
   faults.stalled(a);
   const { result, ms } = await call(put);
   assert.deepEqual([result, ms > 10_000 && ms < 25_000, cancel.mock.callCount() > 0], [lostText, true, true]);
@@ -236,7 +236,7 @@ test("watches leave a member after 10 s in which only its disk was slow", async 
   a.impairment = 1;
   await connect();
   const cancel = t.mock.fn();
-  pool.upstreams[0]!.dialer.links[0]!.use({ ...methodAt(watch).use, requestBytes: 0, cancel });
+  pool.members[0]!.dialer.links[0]!.use({ ...methodAt(watch).use, requestBytes: 0, cancel });
   await pass(9_000);
   assert.equal(cancel.mock.callCount(), 0);
   await pass(3_000);
@@ -317,7 +317,7 @@ test("an HTTP request ends soon after the connection that monitors it, unless th
   const { a, pool, pass, connect } = setUp(t);
   await connect();
   const cancelled: string[] = [];
-  for (const { dialer, url } of pool.upstreams) {
+  for (const { dialer, url } of pool.members) {
     dialer.links[0]!.useBeside({ kind: "stream", onStall: "fail", requestBytes: 0, cancel: () => cancelled.push(url) });
   }
   pool.use([["a"]]);
@@ -335,7 +335,7 @@ for (const path of ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"]) {
         await connect();
         a.callMs = 30_000;
         const request = {
-          session: { upstream: undefined },
+          session: { member: undefined },
           memory: unlimitedReservation(),
           metadata: [],
           message: Buffer.alloc(0),
@@ -349,7 +349,7 @@ for (const path of ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"]) {
             });
         }
         const cancel = t.mock.fn();
-        pool.upstreams[0]!.dialer.links[0]!.useBeside({ ...methodAt(path).use, requestBytes: 0, cancel });
+        pool.members[0]!.dialer.links[0]!.useBeside({ ...methodAt(path).use, requestBytes: 0, cancel });
         await pass(100);
         a.quorumMs = 60_000;
         a.isDown = true;
@@ -375,7 +375,7 @@ for (const end of ["its connection closes", "the cluster is restored", "its dead
     const { a, pool, pass, connect } = setUp(t);
     a.keepsSharedCandidates = false;
     await connect();
-    const request = { session: { upstream: undefined }, memory: unlimitedReservation(), metadata: [] };
+    const request = { session: { member: undefined }, memory: unlimitedReservation(), metadata: [] };
     const timeoutMs = end === "its deadline passes" ? 20_100 : undefined;
     const onFailure = t.mock.fn();
     a.callMs = 60_000;

@@ -1,16 +1,16 @@
 import { backoffMs, type CallLimit, closedError } from "../../../client/policy/index.ts";
 import { type Clock, createCondition, type Finding, type Logger, type Timer } from "../../../platform/base/index.ts";
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 import { choose } from "./classify-health.ts";
-import type { Member, UpstreamDeps } from "./member.ts";
+import type { Member, MemberDeps } from "./member.ts";
 import { closedAfterHandshake } from "./member-dialer.ts";
 import type { Lane, MemberLink } from "./member-link.ts";
+import { MemberTracker } from "./member-tracker.ts";
 import type { ProbeResult } from "./probe.ts";
-import { Upstream } from "./upstream.ts";
 
 /** Which member serves a client. It stays the same while it can serve, as if the client were connected to it. */
 export interface ClientSession {
-  upstream: Upstream | undefined;
+  member: MemberTracker | undefined;
   /** It stays even if the member is impaired. */
   readonly isPinned?: boolean;
   /** See `InterruptedWatches`. */
@@ -23,7 +23,7 @@ export interface History {
   readonly revision: number;
 }
 
-interface PoolOptions extends UpstreamDeps {
+interface PoolOptions extends MemberDeps {
   /** @returns why the member at these URLs must not be used; undefined if it may */
   findObjection?(result: ProbeResult, urls: readonly string[]): string | undefined;
   /** Called when the state of a member has changed. */
@@ -37,7 +37,7 @@ interface PoolOptions extends UpstreamDeps {
 interface LinkRequest {
   readonly session: ClientSession;
   readonly lane: Lane;
-  /** @default upstreamLimits.memberWaitMs */
+  /** @default memberLimits.memberWaitMs */
   readonly waitMs?: number | undefined;
   /** Dials the unreachable members at once, and waits only for these dials. */
   readonly failsFast?: boolean | undefined;
@@ -51,7 +51,7 @@ export class MemberPool {
   /** Called when a member that serves streams reports a compaction. */
   readonly compactionListeners = new Set<() => void>();
   readonly #options: PoolOptions;
-  #upstreams: readonly Upstream[] = [];
+  #members: readonly MemberTracker[] = [];
   readonly #waiting = new Set<() => void>();
   #retryTimer: Timer | undefined;
   /** The highest log index reported: so far, before this round of polls, and before the previous one. */
@@ -68,13 +68,13 @@ export class MemberPool {
     this.fraction = options.fraction;
   }
 
-  get upstreams(): readonly Upstream[] {
-    return this.#upstreams;
+  get members(): readonly MemberTracker[] {
+    return this.#members;
   }
 
   /** The members that are healthy enough to serve any request. */
-  get fit(): readonly Upstream[] {
-    return this.#upstreams.filter(({ health }) => health === "fit");
+  get fit(): readonly MemberTracker[] {
+    return this.#members.filter(({ health }) => health === "fit");
   }
 
   get history(): History {
@@ -99,47 +99,39 @@ export class MemberPool {
   /** Uses these members, each with its client URLs. Connections to others end when their requests are done. */
   use(members: readonly (readonly string[])[]): void {
     const wanted = new Map(members.map((urls) => [urls.join(","), urls]));
-    const kept = this.#upstreams.filter(({ urls }) => wanted.delete(urls.join(",")));
-    const gone = this.#upstreams.filter((upstream) => !kept.includes(upstream));
-    this.#upstreams = [...kept, ...[...wanted.values()].map((urls) => this.#open(urls))];
-    for (const upstream of gone) upstream.stop();
+    const kept = this.#members.filter(({ urls }) => wanted.delete(urls.join(",")));
+    const gone = this.#members.filter((member) => !kept.includes(member));
+    this.#members = [...kept, ...[...wanted.values()].map((urls) => this.#open(urls))];
+    for (const member of gone) member.stop();
   }
 
   /** The member for a client's next request; undefined if none can serve. */
-  upstreamFor(session: ClientSession): Upstream | undefined {
-    const { upstream } = session;
-    if (upstream?.health === "fit" && (upstream.impairment === 0 || session.isPinned || !this.hasBetterThan(upstream)))
-      return upstream;
-    const best = choose(this.#upstreams);
+  chooseMember(session: ClientSession): MemberTracker | undefined {
+    const { member } = session;
+    if (member?.health === "fit" && (member.impairment === 0 || session.isPinned || !this.hasBetterThan(member)))
+      return member;
+    const best = choose(this.#members);
     if (best?.health === "learner" && (this.#options.usesLearners !== true || this.#isConnecting)) return undefined;
-    session.upstream = best;
-    return best;
-  }
-
-  /** The member to which a stream at `current` should return, so that a fleet spreads out again after failures. */
-  findPreferred(current: Member): Upstream | undefined {
-    const { returnMs, spillStreams } = upstreamLimits;
-    // The choice ignores the streams, or else those that have spilled over would move back and forth.
-    const preferred = choose(this.#upstreams, Number.POSITIVE_INFINITY);
-    if (preferred === undefined || preferred === current) return undefined;
-    return preferred.healthyMs >= returnMs && preferred.openStreams < spillStreams ? preferred : undefined;
+    // During an election no member is better, and the client's watches stay where they are.
+    if (best?.health !== "leaderless" || member?.health !== "leaderless") session.member = best;
+    return session.member;
   }
 
   /** A session for a request that only the leader accepts. Members that withhold their status give no hint. */
   leaderSession(): ClientSession {
     const leader = this.fit.find(({ state }) => state !== undefined && state.leader === state.memberId);
-    return { upstream: leader, isPinned: true };
+    return { member: leader, isPinned: true };
   }
 
   /** A session at each healthy member in turn. */
   nextSession(): ClientSession {
     const { fit } = this;
-    return { upstream: fit[this.#turn++ % fit.length] };
+    return { member: fit[this.#turn++ % fit.length] };
   }
 
   /** Calls `onLink` once: with a connection as soon as there is one, or without. @returns a function to cancel */
   acquire(request: LinkRequest, onLink: (link: MemberLink | undefined) => void): () => void {
-    const { session, lane, waitMs = upstreamLimits.memberWaitMs, failsFast = false } = request;
+    const { session, lane, waitMs = memberLimits.memberWaitMs, failsFast = false } = request;
     let timer: Timer | undefined;
     const cancel = (): void => {
       timer?.cancel();
@@ -151,13 +143,13 @@ export class MemberPool {
       return true;
     };
     const retry = (): boolean => {
-      const upstream = this.upstreamFor(session);
-      const link = upstream?.dialer.link(lane);
-      const isHopeless = this.#isStopped || (failsFast && upstream === undefined && !this.#isConnecting);
+      const member = this.chooseMember(session);
+      const link = member?.dialer.link(lane);
+      const isHopeless = this.#isStopped || (failsFast && member === undefined && !this.#isConnecting);
       return (link !== undefined || isHopeless) && settle(link);
     };
-    if (failsFast && this.upstreamFor(session) === undefined)
-      for (const { dialer } of this.#upstreams) dialer.redialNow();
+    if (failsFast && this.chooseMember(session) === undefined)
+      for (const { dialer } of this.#members) dialer.redialNow();
     if (retry()) return cancel;
     timer = this.clock.after(waitMs, () => settle(undefined));
     this.#waiting.add(retry);
@@ -166,22 +158,22 @@ export class MemberPool {
   }
 
   /** Moves a client off a member that has failed its request. @returns false if no other is at least as healthy */
-  leave(session: ClientSession, upstream: Member): boolean {
-    if (!this.hasBetterThan(upstream)) return false;
-    if (session.upstream === upstream) session.upstream = choose(this.fit.filter((other) => other !== upstream));
+  leave(session: ClientSession, member: Member): boolean {
+    if (!this.hasBetterThan(member)) return false;
+    if (session.member === member) session.member = choose(this.fit.filter((other) => other !== member));
     return true;
   }
 
   /** Whether a healthy member other than this one is available. Equally impaired members keep their clients. */
-  hasBetterThan(upstream: Member): boolean {
-    const isBetter = ({ impairment }: Upstream): boolean =>
-      upstream.health !== "fit" || impairment === 0 || impairment < upstream.impairment;
-    return this.fit.some((other) => other !== upstream && isBetter(other));
+  hasBetterThan(member: Member): boolean {
+    const isBetter = ({ impairment }: MemberTracker): boolean =>
+      member.health !== "fit" || impairment === 0 || impairment < member.impairment;
+    return this.fit.some((other) => other !== member && isBetter(other));
   }
 
   /** Lists the conditions that prevent this proxy from serving requests. */
   listConditions(): Finding[] {
-    const states = this.#upstreams.map(({ health }) => health);
+    const states = this.#members.map(({ health }) => health);
     if (states.includes("fit") || states.includes("behind")) return [];
     if (states.includes("leaderless")) return [createCondition("proxy-no-leader", "proxy")];
     return [createCondition("proxy-no-members", "proxy", { reason: this.#explainNoMembers() })];
@@ -190,12 +182,12 @@ export class MemberPool {
   #explainNoMembers(): "expired" | "rejected" | "unreachable" {
     const end = this.#options.certificateEnd?.();
     if (end !== undefined && end.getTime() < this.clock.wallMs()) return "expired";
-    return this.#upstreams.some(({ failure }) => failure.startsWith(closedAfterHandshake)) ? "rejected" : "unreachable";
+    return this.#members.some(({ failure }) => failure.startsWith(closedAfterHandshake)) ? "rejected" : "unreachable";
   }
 
   /** The error message for clients when no member is available. */
   formatNoMemberError(): string {
-    const members = this.#upstreams.map(({ url, failure, health }) => `${url}: ${failure || health}`);
+    const members = this.#members.map(({ url, failure, health }) => `${url}: ${failure || health}`);
     return `etcdproxy: no member can be reached (${members.join("; ") || "none is known"})`;
   }
 
@@ -207,29 +199,29 @@ export class MemberPool {
   }
 
   get #isConnecting(): boolean {
-    return this.#upstreams.some(({ isConnecting }) => isConnecting);
+    return this.#members.some(({ isConnecting }) => isConnecting);
   }
 
   #destroyAll(reason: string): void {
-    const gone = this.#upstreams;
-    this.#upstreams = [];
-    for (const upstream of gone) upstream.destroy(reason);
+    const gone = this.#members;
+    this.#members = [];
+    for (const member of gone) member.destroy(reason);
   }
 
-  #open(urls: readonly string[]): Upstream {
-    const upstream: Upstream = new Upstream(urls, this.#options, {
+  #open(urls: readonly string[]): MemberTracker {
+    const member: MemberTracker = new MemberTracker(urls, this.#options, {
       changed: () => this.#changed(),
       exchangeIndex: (index) => this.#exchangeIndex(index),
       findObjection: (result) => this.#options.findObjection?.(result, urls),
       compacted: () => {
         for (const listener of this.compactionListeners) listener();
       },
-      hasBetter: () => this.hasBetterThan(upstream),
-      keepsSharedCandidates: () => this.#upstreams.every((member) => member.keepsSharedCandidates),
-      isPreferred: () => choose(this.#upstreams) === upstream,
+      hasBetter: () => this.hasBetterThan(member),
+      keepsSharedCandidates: () => this.#members.every((member) => member.keepsSharedCandidates),
+      isPreferred: () => choose(this.#members) === member,
       findHealthy: (limit) => this.#findHealthy(limit),
     });
-    return upstream;
+    return member;
   }
 
   /** Probes all members until one makes progress. @throws {ClientError} at the limit */
@@ -238,7 +230,7 @@ export class MemberPool {
     const { promise, resolve, reject } = Promise.withResolvers<MemberLink>();
     const search = async (): Promise<never> => {
       for (let round = 1; ; round++) {
-        for (const upstream of this.#upstreams) void upstream.checkProgress().then((link) => link && resolve(link));
+        for (const member of this.#members) void member.checkProgress().then((link) => link && resolve(link));
         await limit.pause(backoffMs(round, limit.deps.fraction()));
       }
     };
@@ -250,7 +242,7 @@ export class MemberPool {
   #exchangeIndex(index: number): number {
     const { latest, round, roundStartMs } = this.#indexes;
     const nowMs = this.clock.monotonicMs();
-    if (nowMs - roundStartMs >= upstreamLimits.pollMs) {
+    if (nowMs - roundStartMs >= memberLimits.pollMs) {
       this.#indexes = { latest, round: latest, previous: round, roundStartMs: nowMs };
     }
     this.#indexes.latest = Math.max(latest, index);
@@ -259,9 +251,9 @@ export class MemberPool {
 
   /** No event tells when a connection has room again. One that has refused a stream needs a response first. */
   #retryLater(): void {
-    this.#retryTimer ??= this.clock.after(upstreamLimits.redialMs, () => {
+    this.#retryTimer ??= this.clock.after(memberLimits.redialMs, () => {
       this.#retryTimer = undefined;
-      for (const link of this.#upstreams.flatMap(({ dialer }) => dialer.links)) {
+      for (const link of this.#members.flatMap(({ dialer }) => dialer.links)) {
         if (!link.connection.hasRoom) void link.makesProgress();
       }
       this.#changed();
@@ -271,8 +263,8 @@ export class MemberPool {
 
   #changed(): void {
     if (this.#isStopped) return;
-    for (const upstream of this.#upstreams) upstream.compareWith(this.#upstreams);
-    const states = this.#upstreams
+    for (const member of this.#members) member.compareWith(this.#members);
+    const states = this.#members
       .map(({ health, impairment, state, failure }) => [
         health,
         impairment,
@@ -284,7 +276,7 @@ export class MemberPool {
       this.#states = states;
       this.#options.changed?.();
     }
-    if (this.fit.length === 0) for (const { dialer } of this.#upstreams) dialer.redialSoon();
+    if (this.fit.length === 0) for (const { dialer } of this.#members) dialer.redialSoon();
     for (const retry of [...this.#waiting]) if (this.#waiting.has(retry)) retry();
   }
 }

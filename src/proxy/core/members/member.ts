@@ -5,7 +5,7 @@ import type { Http2Limits, OnInternalError } from "../../../wire/http2/index.ts"
 import type { Health } from "./classify-health.ts";
 import type { LivenessDeps } from "./liveness-check.ts";
 
-export interface UpstreamDeps extends LivenessDeps {
+export interface MemberDeps extends LivenessDeps {
   readonly http2Limits: Http2Limits;
   readonly logger: Logger;
   readonly onInternalError?: OnInternalError;
@@ -24,7 +24,7 @@ export interface UpstreamDeps extends LivenessDeps {
   readonly failureWaitMs: number;
 }
 
-/** What connections and requests know about their member. `Upstream` implements it. */
+/** What connections and requests know about their member. `MemberTracker` implements it. */
 export interface Member {
   readonly urls: readonly string[];
   readonly health: Health;

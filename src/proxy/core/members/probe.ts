@@ -4,7 +4,7 @@ import { ClientError } from "../../../client/policy/index.ts";
 import { StatusCode } from "../../../platform/base/index.ts";
 import type { ClusterReport } from "../../../wire/http/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 import type { MemberReport } from "./classify-health.ts";
 import { fetchReport, type ProbedLink } from "./reports.ts";
 
@@ -45,7 +45,7 @@ export async function probeState(link: ProbedLink): Promise<ProbeResult | "loop"
 
 /** Makes a request that needs a quorum. @throws {Error} if it fails */
 export async function probeProgress(link: ProbedLink): Promise<void> {
-  if (!link.upstream.canPush) {
+  if (!link.member.canPush) {
     await probeCall(link, MemberList, etcdserverpb.MemberListRequest.create({ linearizable: true }));
   } else if (typeof (await fetchReport(link, "?linearizable")) === "string") throw new Error("no linearizable read");
 }
@@ -61,7 +61,7 @@ export async function probeCall<Request, Response>(
   request: Request,
 ): Promise<Response> {
   if (!connection.hasFreeStream) throw new Error("the connection accepts no request");
-  const { responseMs, responseBytesMax: receiveBytesMax } = upstreamLimits;
+  const { responseMs, responseBytesMax: receiveBytesMax } = memberLimits;
   const message = method.request.encode(request);
   const call = { authority, path: method.path, metadata: [["via", deps.via]] as const, message, receiveBytesMax };
   const response = await new Promise<Buffer>((resolve, reject) => {

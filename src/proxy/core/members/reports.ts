@@ -3,14 +3,14 @@
 import { proxyField } from "../../../platform/base/index.ts";
 import { type ClusterReport, clusterReportPath, decodeClusterReport } from "../../../wire/http/index.ts";
 import { ErrorCode, type HeaderPair, type Http2ClientConnection } from "../../../wire/http2/index.ts";
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 import type { LivenessCheck } from "./liveness-check.ts";
-import type { Member, UpstreamDeps } from "./member.ts";
+import type { Member, MemberDeps } from "./member.ts";
 
 /** What the proxy's own requests need of a `MemberLink`. */
 export interface ProbedLink {
-  readonly upstream: Member;
-  readonly deps: UpstreamDeps;
+  readonly member: Member;
+  readonly deps: MemberDeps;
   readonly connection: Http2ClientConnection;
   readonly liveness: LivenessCheck;
   readonly authority: string;
@@ -58,7 +58,7 @@ export function readReports(link: ProbedLink, { query, silenceMs, onLine }: Repo
           return;
         }
       }
-      if (rest.length > upstreamLimits.responseBytesMax) end("unsupported");
+      if (rest.length > memberLimits.responseBytesMax) end("unsupported");
       else if (isLast) end("ended");
     };
     const stream = link.connection.request(
@@ -88,7 +88,7 @@ export async function fetchReport(link: ProbedLink, query = ""): Promise<Cluster
     result ??= report;
     return true;
   };
-  const outcome = await readReports(link, { query, silenceMs: upstreamLimits.responseMs, onLine });
+  const outcome = await readReports(link, { query, silenceMs: memberLimits.responseMs, onLine });
   return outcome === "ended" ? (result ?? "unsupported") : outcome;
 }
 

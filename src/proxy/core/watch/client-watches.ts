@@ -13,29 +13,28 @@ import type { Caller } from "../calls/caller.ts";
 import { encoded, lostText } from "../calls/member-stream.ts";
 import { streamLimits } from "../limits.ts";
 import type { History } from "../members/member-pool.ts";
+import { probeProgress } from "../members/probe.ts";
 import { ClientOutput } from "./client-output.ts";
-import { type MoverDeps, openOwnFeed } from "./feed-mover.ts";
 import { InterruptedWatches } from "./interrupted-watches.ts";
-import type { FeedDeps, MovableClient, WatchFeed } from "./watch-feed.ts";
+import { type FeedDeps, type MovableClient, WatchFeed } from "./watch-feed.ts";
 import { type Events, encodeResponse, noWatchId } from "./watch-messages.ts";
-import { type SeparationReason, Watcher } from "./watcher.ts";
+import { Watcher } from "./watcher.ts";
 
 type Request = etcdserverpb.WatchRequest;
 type Response = etcdserverpb.WatchResponse;
 
 /** etcdserverpb.Watch/Watch */
-export function watchMethod(options: FeedDeps & { identify(call: ServerCall): Caller }): ServiceMethod {
-  const deps = { ...options, groups: new Map() };
+export function watchMethod(deps: FeedDeps & { identify(call: ServerCall): Caller }): ServiceMethod {
   return streaming(
     { ...services["etcdserverpb.Watch"].Watch, response: encoded },
-    (call) => new ClientWatches(call, options.identify(call), deps),
+    (call) => new ClientWatches(call, deps.identify(call), deps),
   );
 }
 
 /** One Watch call of a client: its requests, its watch IDs and its responses. All its watchers are on one feed. */
 class ClientWatches implements MovableClient {
   readonly #call: BidiCall<Request, Buffer>;
-  readonly #deps: MoverDeps;
+  readonly #deps: FeedDeps;
   readonly #caller: Caller;
   readonly #output: ClientOutput;
   readonly #interrupted: InterruptedWatches;
@@ -43,12 +42,15 @@ class ClientWatches implements MovableClient {
   readonly #watchers = new Map<bigint, Watcher>();
   /** The unconfirmed watchers, and the requests after them, which may refer to them. */
   readonly #pending = new Queue<Watcher | Request>();
+  readonly #canceling = new Set<Watcher>();
   #feed: WatchFeed;
   #history: History;
   #clusterId = 0n;
-  /** Nothing else may be sent inside a fragmented or large response, so no requests are served then. */
+  /** Nothing else may be sent inside a fragmented or large response. */
   #state: "open" | "inside response" | "closed" = "open";
   #input: "reading" | "paused" | "awaiting memory" = "reading";
+  /** While this is set, new watchers are not sent to the member. */
+  #wait: { readonly kind: "leaving" | "catching up" } | undefined;
   #nextId = 0n;
   /** The highest revision that the client knows. It resumes at the last progress, so that must not be lower. */
   #revision = 0;
@@ -56,14 +58,15 @@ class ClientWatches implements MovableClient {
   #progressCount = 0;
   #progressTimer: Timer | undefined;
 
-  constructor(call: BidiCall<Request, Buffer>, caller: Caller, deps: MoverDeps) {
+  constructor(call: BidiCall<Request, Buffer>, caller: Caller, deps: FeedDeps) {
     this.#call = call;
     this.#deps = deps;
     this.#caller = caller;
     this.#history = deps.pool.history;
     this.#interrupted = new InterruptedWatches(caller.session, deps.pool);
     this.#output = new ClientOutput(call, () => this.#onOutputChange());
-    this.#feed = this.#openFeed(0);
+    this.#feed = new WatchFeed(deps, { caller, memory: call.memory, isReplacement: false });
+    this.#feed.add(this);
     call.memory.charge(streamLimits.watchStreamBytes);
     call.sendHead();
     call.onMessage((request) => this.#onRequest(request));
@@ -74,19 +77,22 @@ class ClientWatches implements MovableClient {
 
   // For the feed
 
-  listWatchers(): Watcher[] {
-    return [...this.#listRunning(), ...[...this.#pending].filter((request) => request instanceof Watcher)];
+  get isInsideResponse(): boolean {
+    return this.#state === "inside response";
   }
 
-  canQueue(bytes: number): boolean {
-    const { queuedBytes } = this.#output;
-    if (this.#call.memory.isShort) return queuedBytes === 0 && bytes <= streamLimits.watchResponseBytesMax;
-    return queuedBytes <= this.#feed.bufferBytesMax;
+  get isChanging(): boolean {
+    return this.#pending.length > 0 || this.#canceling.size > 0;
+  }
+
+  listWatchers(): Watcher[] {
+    return [...this.#listRunning(), ...this.#listUnconfirmed()];
   }
 
   onConnected(): void {
     const { history } = this.#deps.pool;
-    this.#finishCancels();
+    this.finishCancels();
+    if (this.#wait?.kind === "catching up") this.#endWait();
     if (history === this.#history) return;
     this.#history = history;
     this.#beginHistory(history.revision);
@@ -99,9 +105,13 @@ class ClientWatches implements MovableClient {
     this.#clusterId = clusterId;
   }
 
+  onReverted(revision: number): void {
+    this.#betweenResponses(() => this.#beginHistory(revision));
+  }
+
   onMoved(feed: WatchFeed): void {
     this.#feed = feed;
-    this.#finishCancels();
+    this.#wait = undefined;
     this.#onOutputChange();
     this.#requestProgress();
   }
@@ -110,7 +120,7 @@ class ClientWatches implements MovableClient {
   onCreated(watcher: Watcher, response: Response): void {
     assert(this.#pending.shift() === watcher, "watchers are confirmed in the order of their requests");
     const other = watcher.id === 0n ? undefined : this.#watchers.get(watcher.id);
-    if (other?.state === "canceling") this.#finishCancel(other);
+    if (other !== undefined && this.#canceling.has(other)) this.#finishCancel(other);
     const isDuplicate = other !== undefined && other.state !== "ended";
     if (response.canceled || isDuplicate || this.#watchers.size >= streamLimits.watchersPerStreamMax) {
       const { message: cancelReason } = etcdErrors[isDuplicate ? "WatcherDuplicateId" : "RequestTooManyRequests"];
@@ -118,9 +128,9 @@ class ClientWatches implements MovableClient {
       this.#respond(response.canceled ? response : { ...response, watchId: noWatchId, canceled: true, cancelReason });
     } else {
       while (watcher.id === 0n && this.#watchers.has(this.#nextId)) this.#nextId++;
-      watcher.confirm(watcher.id === 0n ? this.#nextId++ : watcher.id);
-      this.#watchers.set(watcher.id, watcher);
       this.#revision = Math.max(this.#revision, this.#feed.header.revision);
+      watcher.confirm(watcher.id === 0n ? this.#nextId++ : watcher.id, this.#revision);
+      this.#watchers.set(watcher.id, watcher);
       this.#respond({ ...response, watchId: watcher.id });
       if (watcher.startRevision > 0n && this.#interrupted.takeIsStale())
         this.#cancelAsCompacted(watcher, this.#feed.header.revision);
@@ -128,9 +138,13 @@ class ClientWatches implements MovableClient {
     this.#servePending();
   }
 
+  /** A shared feed does not wait for one client. One that falls too far behind gets the events from a new feed. */
   onEvents(watcher: Watcher, events: Events): void {
-    this.#output.send([events.before, watcher.idField!, events.after]);
-    this.onSent(watcher, events);
+    if (this.#feed.clients.size > 1 && !this.#canQueue(events.after.length)) this.#replaceFeed("slow client");
+    else {
+      this.#output.send([events.before, watcher.idField!, events.after]);
+      this.onSent(watcher, events);
+    }
   }
 
   onLarge(message: LargeMessage): void {
@@ -145,7 +159,6 @@ class ClientWatches implements MovableClient {
   }
 
   onNotice(watcher: Watcher, response: Response): void {
-    const wasCanceling = watcher.state === "canceling";
     if (response.canceled) {
       // A member that cancels a watcher sends no further fragments for it.
       this.#setState("open");
@@ -154,7 +167,7 @@ class ClientWatches implements MovableClient {
       this.#noteSent(watcher, response.header!.revision);
     } else return;
     this.#respond({ ...response, watchId: watcher.id });
-    if (wasCanceling && watcher.state === "compacted") this.#finishCancel(watcher);
+    if (watcher.state === "compacted" && this.#canceling.has(watcher)) this.#finishCancel(watcher);
   }
 
   /**
@@ -169,10 +182,8 @@ class ClientWatches implements MovableClient {
     this.fail(new StatusError(StatusCode.unavailable, lostText));
   }
 
-  separate(reason: SeparationReason): void {
-    this.#deps.pool.logger.debug("moved a watch stream", { reason });
-    if (this.#state === "open") this.#replaceFeed(streamLimits.separationMs);
-    else this.fail(new StatusError(StatusCode.unavailable, lostText));
+  finishCancels(): void {
+    if (this.#state === "open") for (const watcher of this.#canceling) this.#finishCancel(watcher);
   }
 
   /** After Unavailable, clients resume their watches. */
@@ -206,17 +217,8 @@ class ClientWatches implements MovableClient {
 
   #enqueue(request: Watcher | Request): void {
     if (this.#state === "closed") return;
-    const { clients, link, size } = this.#feed;
-    const { pendingWatchRequestsMax, sharedWatchesMax, sharedRequestBytesMax } = streamLimits;
     this.#pending.push(request);
-    // A burst moves to the bulk lane, unless there are watchers, whose positions may have been compacted.
-    const isBurst = this.#pending.length === pendingWatchRequestsMax && this.#watchers.size === 0;
-    if (isBurst && link?.lane === "common") this.#replaceFeed(0);
-    else if (request instanceof Watcher) {
-      if (clients.size > 1 && (size >= sharedWatchesMax || request.key.length > sharedRequestBytesMax))
-        this.separate("large request");
-      else this.#feed.create(request);
-    }
+    if (request instanceof Watcher && this.#wait === undefined) this.#create([request]);
     this.#servePending();
   }
 
@@ -234,16 +236,13 @@ class ClientWatches implements MovableClient {
 
   /** The member is asked first, so that the response follows the earlier events and has the current revision. */
   #cancel(watcher: Watcher): void {
-    if (watcher.state === "canceling") return;
-    watcher.state = "canceling";
-    const finish = (): void =>
-      this.#state === "inside response" ? this.#feed.progress.request(finish) : this.#finishCancel(watcher);
-    if (watcher.watch === undefined || watcher.watch.position.state === "requested") finish();
+    if (this.#canceling.has(watcher)) return;
+    const { watch } = watcher;
+    const finish = (): void => this.#betweenResponses(() => this.#finishCancel(watcher));
+    this.#canceling.add(watcher);
+    if (watch !== undefined && this.#feed.clients.size > 1) this.#leave();
+    else if (watch === undefined || watch.position.state === "requested") finish();
     else if (!this.#feed.requestCancel(watcher)) this.#feed.progress.request(finish);
-  }
-
-  #finishCancels(): void {
-    for (const watcher of this.#watchers.values()) if (watcher.state === "canceling") this.#finishCancel(watcher);
   }
 
   #finishCancel(watcher: Watcher): void {
@@ -267,6 +266,7 @@ class ClientWatches implements MovableClient {
   #end(watcher: Watcher, state: "compacted" | "ended"): void {
     if (state === "ended" && watcher.state !== "creating") this.#watchers.delete(watcher.id);
     if (state === "ended") this.#call.memory.shrink(watcher.bytes);
+    if (state === "ended") this.#canceling.delete(watcher);
     watcher.state = state;
     this.#feed.release(watcher);
   }
@@ -278,7 +278,7 @@ class ClientWatches implements MovableClient {
     feed.progress.request((header) => {
       if (feed !== this.#feed || this.#state === "closed") return;
       if (header !== undefined) this.checkCluster(header);
-      if (header !== undefined && !this.#mayReport(header.revision, this.#listRunning())) {
+      if (header !== undefined && (this.#output.isFull || !this.#mayReport(header.revision, this.#listRunning()))) {
         this.#progressTimer = this.#deps.pool.clock.after(streamLimits.progressRetryMs, () => this.#requestProgress());
         return;
       }
@@ -296,7 +296,7 @@ class ClientWatches implements MovableClient {
 
   /** The watch at the member may have an earlier start than a watcher, which the member would have waited for. */
   #mayReport(revision: number, watchers: readonly Watcher[]): boolean {
-    const waitsForStart = this.#feed.link?.upstream.hasOrderedProgress === true;
+    const waitsForStart = this.#feed.link?.member.hasOrderedProgress === true;
     const isReached = ({ startRevision, clientRevision }: Watcher): boolean =>
       revision + 1 >= clientRevision && (revision >= startRevision || !waitsForStart);
     return revision >= this.#revision && watchers.every(isReached);
@@ -315,20 +315,20 @@ class ClientWatches implements MovableClient {
   }
 
   #setState(state: "open" | "inside response"): void {
-    if (this.#state === state || this.#state === "closed") return;
-    this.#state = state;
-    this.#updateInput();
+    if (this.#state !== "closed") this.#state = state;
   }
 
   #onOutputChange(): void {
     if (this.#state !== "closed") this.#feed.setFull(this, this.#output.isFull);
-    this.#updateInput();
   }
 
-  /** Reading resumes in a later tick, because requests must not change a feed while it delivers a response. */
+  /**
+   * Requests are also read while the client is slow, so that it can cancel the watch that floods it. Reading resumes in
+   * a later tick, because requests must not change a feed while it delivers a response.
+   */
   #updateInput(): void {
     const hasRoom = (): boolean =>
-      this.#state === "open" && !this.#output.isFull && this.#pending.length < streamLimits.pendingWatchRequestsMax;
+      this.#state !== "closed" && this.#pending.length < streamLimits.pendingWatchRequestsMax;
     if (this.#input === "reading" && !hasRoom()) {
       this.#input = "paused";
       this.#call.pause();
@@ -345,16 +345,72 @@ class ClientWatches implements MovableClient {
     return [...this.#watchers.values()].filter(({ state }) => state !== "compacted");
   }
 
-  #openFeed(pauseMs: number): WatchFeed {
-    const feed = openOwnFeed(this.#deps, { caller: this.#caller, memory: this.#call.memory, pauseMs });
-    feed.add(this);
-    return feed;
+  #listUnconfirmed(): Watcher[] {
+    return [...this.#pending].filter((request) => request instanceof Watcher);
   }
 
-  #replaceFeed(pauseMs: number): void {
-    this.#finishCancels();
-    this.#feed.remove(this);
-    this.onMoved(this.#openFeed(pauseMs));
+  #betweenResponses(run: () => void): void {
+    if (this.#state === "open") run();
+    else if (this.#state === "inside response") this.#feed.progress.request(() => this.#betweenResponses(run));
+  }
+
+  // New watchers, and leaving a shared feed
+
+  /**
+   * A watch without a start revision must begin after its client's writes. Those go to another member if this one was
+   * unhealthy too briefly for the stream to move. Then a linearizable read makes this one catch up first.
+   */
+  #create(added: readonly Watcher[]): void {
+    const { clients, link } = this.#feed;
+    const isElsewhere = link !== undefined && link.member !== this.#caller.session.member;
+    if (added.length === 0) return;
+    if (clients.size > 1) this.#leave();
+    else if (isElsewhere && added.some(({ startRevision }) => startRevision === 0n)) {
+      const wait = { kind: "catching up" } as const;
+      const proceed = (): void => {
+        if (this.#wait !== wait || this.#state === "closed") return;
+        for (const watcher of added) this.#feed.create([watcher]);
+        this.#endWait();
+      };
+      this.#deps.pool.logger.debug("a new watch waits for its member to catch up");
+      this.#wait = wait;
+      probeProgress(link).then(proceed, proceed);
+    } else for (const watcher of added) this.#feed.create([watcher]);
+  }
+
+  /**
+   * The clients of a shared feed all have the same watches, so one that changes them leaves. It asks for progress
+   * first, because the old positions of quiet watchers may have been compacted.
+   */
+  #leave(): void {
+    if (this.#wait !== undefined) return;
+    const wait = { kind: "leaving" } as const;
+    this.#wait = wait;
+    this.#feed.progress.request(() => {
+      if (this.#wait !== wait || this.#state === "closed") return;
+      if (this.#feed.clients.size > 1) return this.#replaceFeed("changed watches");
+      this.finishCancels();
+      this.#endWait();
+    });
+  }
+
+  #endWait(): void {
+    this.#wait = undefined;
+    this.#create(this.#listUnconfirmed().filter(({ watch }) => watch === undefined));
+  }
+
+  #canQueue(bytes: number): boolean {
+    const { queuedBytes } = this.#output;
+    if (this.#call.memory.isShort) return queuedBytes === 0 && bytes <= streamLimits.watchResponseBytesMax;
+    return queuedBytes <= this.#feed.sharing!.backlogBytesMax;
+  }
+
+  #replaceFeed(reason: string): void {
+    this.#deps.pool.logger.debug("moved a watch stream", { reason });
+    this.finishCancels();
+    const feed = new WatchFeed(this.#deps, { caller: this.#caller, memory: this.#call.memory, isReplacement: true });
+    feed.add(this, this.#feed);
+    this.onMoved(feed);
   }
 
   #close(): void {

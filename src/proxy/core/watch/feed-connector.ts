@@ -3,7 +3,7 @@ import { etcdErrors, type MonotonicMs, type Reservation } from "../../../platfor
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { StreamFailure } from "../calls/member-stream.ts";
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 import { chooseLane, type MemberLink } from "../members/member-link.ts";
 import type { MemberPool } from "../members/member-pool.ts";
 
@@ -55,16 +55,14 @@ export class FeedConnector {
   }
 
   /** @param isEstablished - whether the clients regard their streams as open */
-  reconnect({ kind, message }: StreamFailure, { upstream }: MemberLink, isEstablished: boolean): void {
+  reconnect({ kind, message }: StreamFailure, { member }: MemberLink, isEstablished: boolean): void {
     const { pool, outlastsOutages } = this.#deps;
-    const hasAlternative = kind !== "status" || pool.leave(this.#feed.caller.session, upstream);
+    const hasAlternative = kind !== "status" || pool.leave(this.#feed.caller.session, member);
     const searchedMs = pool.clock.monotonicMs() - (this.#searchingSinceMs ?? Number.NEGATIVE_INFINITY);
     // During an election, a member rejects a new stream that requires a leader, but keeps an open one.
     const waits =
-      message === etcdErrors.NoLeader.message
-        ? isEstablished && searchedMs < upstreamLimits.electionMs
-        : outlastsOutages;
-    if ((++this.#failures < upstreamLimits.attemptsMax && hasAlternative) || waits) this.connect();
+      message === etcdErrors.NoLeader.message ? isEstablished && searchedMs < memberLimits.electionMs : outlastsOutages;
+    if ((++this.#failures < memberLimits.attemptsMax && hasAlternative) || waits) this.connect();
     else this.#feed.fail(new StatusError(StatusCode.unavailable, message));
   }
 

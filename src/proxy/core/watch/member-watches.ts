@@ -22,17 +22,20 @@ interface LayeredWatch {
   close(): void;
 }
 
+/** A response with events, of which only the start has been read. The rest is discarded unless `pass` is called. */
+export interface LargeResponse {
+  readonly head: Events;
+  readonly pass: MemberStream["passLarge"];
+}
+
 interface MemberWatchesOptions<Owner> {
   readonly metadata: readonly HeaderPair[];
   readonly memory: Reservation;
   readonly layer: WatchLayer | undefined;
   /** The member has accepted the watch, or rejected it (`response.canceled`). */
   onCreated(owner: Owner, response: Response): void;
-  /** The same for a watch that has been removed meanwhile. */
-  onAbandoned(): void;
   onEvents(owner: Owner, events: Events): void;
-  /** See `MemberStream.passLarge`. */
-  onLarge(owner: Owner, large: { readonly start: Buffer; readonly head: Events; readonly length: number }): void;
+  onLarge(owner: Owner, large: LargeResponse): void;
   /** A progress notification or a cancellation. */
   onNotice(owner: Owner, response: Response): void;
   /** The response to a progress request, and whether it holds for a watch. */
@@ -72,22 +75,24 @@ export class MemberWatches<Owner> {
       use: { kind: "stream", onStall: "move", requestBytes: 0 },
       wholeBytesMax: options.layer === undefined ? streamLimits.watchResponseBytesMax : Number.POSITIVE_INFINITY,
       onMessage: (message) => this.#onMessage(message),
-      onLarge: (start, length) => {
+      onLarge: (start) => {
         const head = readEvents(start, true)!;
         const watch = this.#byId.get(head.watchId);
-        if (watch !== undefined) options.onLarge(watch.owner, { start, head, length });
+        if (watch !== undefined)
+          options.onLarge(watch.owner, { head, pass: (...args) => this.stream.passLarge(...args) });
       },
       onEnd: (failure) => this.#end(failure),
       onDrain: () => options.onDrain?.(),
     });
   }
 
-  get isCreating(): boolean {
-    return this.#creating.length > 0;
-  }
-
   isConfirmed(owner: Owner): boolean {
     return this.#byOwner.get(owner)?.id !== undefined;
+  }
+
+  /** The first key of a watch in the cluster, if a layer has changed it. */
+  findKey(owner: Owner): Buffer | undefined {
+    return this.#byOwner.get(owner)?.layered?.request.key;
   }
 
   create(owner: Owner, request: CreateRequest): void {
@@ -159,7 +164,7 @@ export class MemberWatches<Owner> {
   #isCovered(watch: MemberWatch<Owner> | undefined, revision: number): boolean {
     if (watch?.id === undefined) return false;
     return (
-      this.stream.link.upstream.canPush ||
+      this.stream.link.member.canPush ||
       revision > watch.createdRevision ||
       watch.requestsBefore < this.#progressResponses
     );
@@ -170,7 +175,6 @@ export class MemberWatches<Owner> {
     assert(watch !== undefined, "a member confirms only requested watches");
     if (this.#byOwner.get(watch.owner) !== watch) {
       if (!response.canceled) this.#sendCancel(Number(response.watchId));
-      this.#options.onAbandoned();
       return;
     }
     if (response.canceled) this.#forget(watch);

@@ -67,6 +67,11 @@ export function readEvents(message: Buffer, isHead = false): Events | undefined 
   return { before, after, watchId, isFragment, count, firstRevision, lastRevision };
 }
 
+/** The revision in the response's header, which none of its events exceeds. */
+export function readHeadRevision({ before }: Events): number {
+  return WatchResponse.decode(before).header!.revision;
+}
+
 /** Reads `Event.kv.mod_revision`. */
 function readModRevision(message: Buffer, eventAt: number): number {
   const reader = new Reader(message, eventAt);

@@ -1,9 +1,10 @@
-import { assert } from "../../../platform/base/index.ts";
+import { assert, type MonotonicMs } from "../../../platform/base/index.ts";
 
 /**
  * How far one watch at a member has got. It never goes back.
  * - `requested`: the member has not confirmed the watch.
  * - `replaying`: events from before its creation may be outstanding.
+ * - `early`: it starts after the member's next revision, and has had no response since its creation.
  * - `current`: it has caught up with its creation.
  */
 export class WatchPosition {
@@ -14,15 +15,16 @@ export class WatchPosition {
   /** The watch has delivered no event from this revision on. Unlike `nextRevision`, progress does not change it. */
   #undeliveredRevision = 0;
   /** Progress that may have overtaken its events. */
-  #claimedRevision = 0;
+  #claim: { readonly revision: number; readonly atMs: MonotonicMs } | undefined;
 
   constructor(startRevision: bigint) {
     this.startRevision = startRevision;
   }
 
-  get state(): "requested" | "replaying" | "current" {
+  get state(): "requested" | "replaying" | "early" | "current" {
     if (this.#createdRevision === undefined) return "requested";
-    return this.#nextRevision > this.#createdRevision ? "current" : "replaying";
+    if (this.#nextRevision <= this.#createdRevision) return "replaying";
+    return this.#isAtStart && this.#nextRevision > this.#createdRevision + 1 ? "early" : "current";
   }
 
   /** The first revision whose events may be outstanding; 0 until the watch is confirmed. */
@@ -30,9 +32,14 @@ export class WatchPosition {
     return this.#nextRevision;
   }
 
-  /** Whether this watch will deliver everything that an identical one at `other` has yet to deliver. */
+  /**
+   * Whether this watch will deliver everything that an identical one at `other` has yet to deliver. That includes
+   * progress, which a member withholds until it has reached the start of a watch.
+   */
   covers(other: WatchPosition): boolean {
-    return this.state === "current" && other.state === "current" && other.#nextRevision >= this.#undeliveredRevision;
+    const isStarted = this.startRevision < other.#nextRevision || this.startRevision <= other.startRevision;
+    const areCurrent = this.state === "current" && other.state === "current";
+    return areCurrent && isStarted && other.#nextRevision >= this.#undeliveredRevision;
   }
 
   confirm(revision: number): void {
@@ -44,7 +51,7 @@ export class WatchPosition {
   noteEvents(lastRevision: number): void {
     this.noteProgress(lastRevision);
     this.#undeliveredRevision = Math.max(this.#undeliveredRevision, lastRevision + 1);
-    this.#claimedRevision = 0;
+    this.#claim = undefined;
   }
 
   /** Records that no event up to this revision is outstanding. */
@@ -54,13 +61,18 @@ export class WatchPosition {
   }
 
   /** Like `noteProgress`, for a member that can report progress too early. It takes effect with `trustClaim`. */
-  noteClaim(revision: number): void {
-    this.#claimedRevision ||= revision;
+  noteClaim(revision: number, atMs: MonotonicMs): void {
+    this.#claim ??= { revision, atMs };
   }
 
-  /** Call this when any event that the claim has overtaken would have arrived. */
-  trustClaim(): void {
-    if (this.#claimedRevision > 0) this.noteProgress(this.#claimedRevision);
-    this.#claimedRevision = 0;
+  /** Call this when any event would have arrived that a claim from before this time has overtaken. */
+  trustClaim(beforeMs: MonotonicMs): void {
+    if (this.#claim === undefined || this.#claim.atMs > beforeMs) return;
+    this.noteProgress(this.#claim.revision);
+    this.#claim = undefined;
+  }
+
+  get #isAtStart(): boolean {
+    return this.#nextRevision === Number(this.startRevision);
   }
 }

@@ -9,18 +9,18 @@ const { WatchCreateRequest } = etcdserverpb;
 type CreateRequest = etcdserverpb.WatchCreateRequest;
 type Response = etcdserverpb.WatchResponse;
 
-export type SeparationReason = "slow client" | "large response" | "large request" | "failure";
-
 /** What a feed needs of a client's stream. */
 export interface FeedClient {
+  /** Whether it has only a part of a response. It cannot continue on another stream then. */
+  readonly isInsideResponse: boolean;
   /** The unconfirmed watchers come last, in the order of their requests. */
   listWatchers(): Watcher[];
-  /** Whether it can take this much more without the feed waiting for it. */
-  canQueue(bytes: number): boolean;
   /** The feed has a new stream to a member, and is about to create the watches there. */
   onConnected(): void;
   /** Ends all running watchers if this header is from another cluster than the last one. */
   checkCluster(header: etcdserverpb.ResponseHeader): void;
+  /** The cluster is back at this revision, below one that a watcher has seen. */
+  onReverted(revision: number): void;
   /** The member has accepted or rejected a new watcher. */
   onCreated(watcher: Watcher, response: Response): void;
   onEvents(watcher: Watcher, events: Events): void;
@@ -31,12 +31,12 @@ export interface FeedClient {
   onNotice(watcher: Watcher, response: Response): void;
   /** The member has rejected a watcher that was already running. */
   onRejected(): void;
-  /** The stream has to continue on a new feed of its own. */
-  separate(reason: SeparationReason): void;
+  /** Responds to its cancel requests without waiting for the member. */
+  finishCancels(): void;
   fail(error: StatusError): void;
 }
 
-/** One watch at a member, and the identical watchers that it serves. Without any, it is a spare that awaits them. */
+/** One watch at a member. It serves one watcher, unless the gRPC proxy has merged identical ones. */
 export interface FeedWatch {
   readonly key: string;
   readonly position: WatchPosition;
@@ -56,12 +56,15 @@ export class Watcher {
   /** The encoded request without ID and start revision, one character per byte. Equal keys get the same events. */
   readonly key: string;
   readonly startRevision: bigint;
+  readonly allowsFragments: boolean;
   /** A compacted watcher keeps its ID until the client cancels it, as at a member. */
-  state: "creating" | "active" | "canceling" | "compacted" | "ended" = "creating";
+  state: "creating" | "active" | "compacted" | "ended" = "creating";
   /** The client's ID for it. While the watcher is being created, 0 asks for the first free one. */
   id: bigint;
   idField: Buffer | undefined;
   #watch: FeedWatch | undefined;
+  /** The highest revision that its client knew at its creation. */
+  #knownRevision = 0;
   #clientRevision = 0;
   /** Its position when it left its last watch. */
   #leftRevision = 0;
@@ -70,6 +73,7 @@ export class Watcher {
     this.client = client;
     this.id = request.watchId;
     this.startRevision = request.startRevision;
+    this.allowsFragments = request.fragment;
     this.key = WatchCreateRequest.encode({ ...request, watchId: 0n, startRevision: 0n }).toString("latin1");
   }
 
@@ -92,17 +96,26 @@ export class Watcher {
     return Math.max(this.#clientRevision, this.#leftRevision, this.#watch?.position.nextRevision ?? 0);
   }
 
-  /** The start revision of a new watch for it. A number would round a start in the far future. */
-  get resumeRevision(): bigint {
-    const isAtStart = this.state === "creating" || this.nextRevision === Number(this.startRevision);
-    return isAtStart ? this.startRevision : BigInt(this.nextRevision);
+  /** The highest revision that the cluster is known to have had. */
+  get seenRevision(): number {
+    return Math.max(this.#knownRevision, this.#isAtStart ? 0 : this.nextRevision - 1);
   }
 
-  confirm(id: bigint): void {
+  /**
+   * The start revision of a new watch for it. A member reports no progress on a stream until it has reached the start
+   * of every watch, which an idle cluster never would. So a watch repeats the last revision, unless `isExact`.
+   */
+  findStart(isExact: boolean): bigint {
+    // A number would round a start in the far future.
+    return this.#isAtStart ? this.startRevision : BigInt(this.nextRevision - (isExact ? 0 : 1));
+  }
+
+  confirm(id: bigint, revision: number): void {
     assert(this.state === "creating", "a watcher is confirmed once");
     this.state = "active";
     this.id = id;
     this.idField = encodeResponse({ watchId: id });
+    this.#knownRevision = revision;
     this.#clientRevision = this.#watch!.position.nextRevision;
   }
 
@@ -120,5 +133,9 @@ export class Watcher {
     before?.delete(this);
     watch?.watchers.add(this);
     return Number((watch?.watchers.size ?? 0) > 1) - Number((before?.size ?? 0) > 0);
+  }
+
+  get #isAtStart(): boolean {
+    return this.state === "creating" || this.nextRevision === Number(this.startRevision);
   }
 }

@@ -29,12 +29,12 @@ import {
   callMember,
   listCredentials,
   MemberCall,
+  type MemberDeps,
   MemberPool,
   type MemberRequest,
   memberHttp2Limits,
+  memberLimits,
   streamLimits,
-  type UpstreamDeps,
-  upstreamLimits,
 } from "../../core/index.ts";
 import { proxyLimits } from "../limits.ts";
 import { LatestHeader, readRevision } from "./latest-header.ts";
@@ -48,13 +48,13 @@ interface ClusterDeps {
   readonly logger: Logger;
   /** Callers are told why no member is reachable. Upstream's clients would not retry such an error. */
   readonly reportsDialErrors?: boolean;
-  /** For these two, see `UpstreamDeps`. */
+  /** For these two, see `MemberDeps`. */
   readonly hidesCertificate?: boolean;
   readonly readTimeoutMs?: number;
   /** The size of the clients' memory budget. */
   readonly budgetBytes?: number;
   /** Replaces the network and the randomness, for simulations. */
-  readonly injected?: Pick<UpstreamDeps, "dial" | "fraction" | "via" | "onInternalError">;
+  readonly injected?: Pick<MemberDeps, "dial" | "fraction" | "via" | "onInternalError">;
 }
 
 export interface ForwardOptions extends Pick<CallOptions, "metadata" | "timeoutMs"> {
@@ -70,7 +70,7 @@ export class Cluster {
   readonly #deps: ClusterDeps;
   readonly #tokens: TokenSource;
   /** The calls of all clients use one member, because they share the cache. */
-  readonly #session: ClientSession = { upstream: undefined };
+  readonly #session: ClientSession = { member: undefined };
   #settings: ClientSettings;
 
   /** @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
@@ -90,7 +90,7 @@ export class Cluster {
       hidesCertificate,
       readTimeoutMs,
       writeTimeoutMs: 0,
-      dialTimeoutMs: Math.min(this.#settings.dialTimeoutMs, upstreamLimits.lateDialMs),
+      dialTimeoutMs: Math.min(this.#settings.dialTimeoutMs, memberLimits.lateDialMs),
       failureWaitMs: proxyLimits.failureWaitMs,
       usesLearners: true,
       fraction: Math.random,
@@ -141,7 +141,7 @@ export class Cluster {
 
   /** Whether a cache may serve this call. Only members can check permissions. */
   isCacheable({ metadata }: ServerCall): boolean {
-    return listCredentials(metadata).length === 0 && !this.pool.upstreams.some(({ state }) => state?.isAuthEnabled);
+    return listCredentials(metadata).length === 0 && !this.pool.members.some(({ state }) => state?.isAuthEnabled);
   }
 
   /** The client's credentials, deadline and memory, for a call to the cluster. */
@@ -255,6 +255,6 @@ export class Cluster {
   /** The text matters: upstream's clients retry even a write if it says that the request was not sent. */
   readonly #formatUnreachable = (): string => {
     if (this.#deps.reportsDialErrors !== true) return "there is no connection available";
-    return `cannot reach ${this.endpoints.join(", ")}: ${this.pool.upstreams.at(-1)?.failure || "no response"}`;
+    return `cannot reach ${this.endpoints.join(", ")}: ${this.pool.members.at(-1)?.failure || "no response"}`;
   };
 }

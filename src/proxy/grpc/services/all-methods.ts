@@ -12,6 +12,7 @@ import { KeyValue } from "./key-value.ts";
 import { withOwnershipCheck } from "./leased-keys.ts";
 import { type MessageLog, withStreamLog } from "./message-log.ts";
 import type { OwnedKeys } from "./owned-keys.ts";
+import { shareWatches } from "./shared-watches.ts";
 import { watchLayer } from "./watch-layer.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
@@ -68,14 +69,12 @@ export function allMethods(deps: ServiceDeps): ServerMethod[] {
     },
   });
   const renewals = keepAliveMethod({ pool, identify, intervalMs: proxyLimits.renewalIntervalMs });
-  const watches = watchMethod({
+  const share = shareWatches({
     pool,
-    identify,
-    budget,
-    layer,
-    outlastsOutages: true,
+    budgetBytes: budget.fullBytes,
     metrics: { shared: (change) => shared.inc(change), repeated: (count) => repeated.inc(count) },
   });
+  const watches = watchMethod({ pool, identify, layer, share, outlastsOutages: true });
   const conversions = conversionsTo(namespace);
   const named = converting(keyValue.forward, conversions);
   const forward =

@@ -1,4 +1,3 @@
-import { unlimitedBudget } from "../../../platform/base/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
 import { keepAliveMethod, methodAt, watchMethod } from "../../core/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -15,8 +14,7 @@ export function plainMethods(cluster: Cluster): ServerMethod[] {
     cluster.asUser(cluster.optionsFor(call), (options) => cluster.forward(path, message, options));
   return servedMethods.map((method) => {
     const { kind } = methodAt(method.path);
-    if (kind === "watch")
-      return watchMethod({ pool, identify, authorize, budget: unlimitedBudget(), outlastsOutages: true });
+    if (kind === "watch") return watchMethod({ pool, identify, authorize, outlastsOutages: true });
     if (kind === "renewals") return keepAliveMethod({ pool, identify, authorize, intervalMs: 0 });
     return method.responseStream ? relayed(method, cluster, { authorize }) : forwarded(method, forward);
   });

@@ -15,8 +15,8 @@ import {
   lostText,
   type Member,
   type MemberLink,
+  memberLimits,
   takesSingleRequest,
-  upstreamLimits,
 } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
 import { type CallDeps, type CallStart, endCall } from "./call-deps.ts";
@@ -117,12 +117,12 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
     this.#chargeKept();
   }
 
-  ended(trailers: ResponseHead | undefined, upstream: Member): void {
+  ended(trailers: ResponseHead | undefined, member: Member): void {
     if (!this.hasHead && trailers !== undefined) {
       const isLearner = isFromLearner(trailers);
-      if (isLearner) upstream.markLearner();
+      if (isLearner) member.markLearner();
       const hasLeft =
-        (isLearner || trailers.get("grpc-status") === "14") && this.#deps.pool.leave(this.#start.session, upstream);
+        (isLearner || trailers.get("grpc-status") === "14") && this.#deps.pool.leave(this.#start.session, member);
       if (hasLeft && this.#retry(isLearner)) return;
     }
     this.#end(undefined);
@@ -135,7 +135,7 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
   }
 
   #retry(isUnprocessed: boolean): boolean {
-    if (this.#kept === undefined || this.#attempts >= upstreamLimits.attemptsMax) return false;
+    if (this.#kept === undefined || this.#attempts >= memberLimits.attemptsMax) return false;
     const request = this.#isWhole ? findSingleMessage(Buffer.concat(this.#kept)) : undefined;
     const failure = isUnprocessed ? "unprocessed" : "unavailable";
     if (!decideRetry(this.#start.request.method, { failure, isRelayed: true, request })) return false;
@@ -153,13 +153,13 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
     const { pool, clock } = this.#deps;
     const { request, session } = this.#start;
     const lane = chooseLane(this.client.memory);
-    const ready = this.#attempts === 0 ? pool.upstreamFor(session)?.dialer.link(lane) : undefined;
+    const ready = this.#attempts === 0 ? pool.chooseMember(session)?.dialer.link(lane) : undefined;
     if (ready !== undefined) {
       this.#send(ready, request.headers(ready.connection.peer.isEncrypted));
       return;
     }
     const leftMs = (): number => this.#startMs + (request.timeoutMs ?? Number.POSITIVE_INFINITY) - clock.monotonicMs();
-    const waitMs = Math.max(0, Math.min(upstreamLimits.memberWaitMs, leftMs()));
+    const waitMs = Math.max(0, Math.min(memberLimits.memberWaitMs, leftMs()));
     this.#stopWaiting = pool.acquire({ session, lane, waitMs }, (link) => {
       if (link === undefined) this.#fail(StatusCode.unavailable, pool.formatNoMemberError());
       else this.#send(link, withTimeout(request.headers(link.connection.peer.isEncrypted), leftMs()));
@@ -233,7 +233,7 @@ class Attempt implements ResponseReceiver, ConnectionUse {
   onHead(head: ResponseHead, isLast: boolean): void {
     if (isLast) {
       this.#release();
-      this.#call.ended(head, this.#link.upstream);
+      this.#call.ended(head, this.#link.member);
       return;
     }
     // From now on the client sets the pace, and the call cannot be repeated.
@@ -252,7 +252,7 @@ class Attempt implements ResponseReceiver, ConnectionUse {
     });
     if (copyBytes(client, bytes, start, end)) this.#window.consume(end - start);
     else this.#owedBytes += end - start;
-    if (isLast) this.#call.ended(undefined, this.#link.upstream);
+    if (isLast) this.#call.ended(undefined, this.#link.member);
   }
 
   onReset(code: ErrorCode): void {

@@ -1,5 +1,5 @@
 import { realMembersField } from "../../../client/light/index.ts";
-import { type Logger, type MemoryBudget, StatusCode } from "../../../platform/base/index.ts";
+import { type Logger, StatusCode } from "../../../platform/base/index.ts";
 import { createGrpcServer, type ServerCall, unary } from "../../../wire/grpc/index.ts";
 import type { OnInternalError, Peer, RequestHandler, RequestHead } from "../../../wire/http2/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
@@ -21,7 +21,6 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 
 export interface ServedMethodsDeps extends CallDeps {
   readonly logger: Logger;
-  readonly budget: MemoryBudget;
   readonly onInternalError: OnInternalError;
   readonly headers: HeaderForwarder;
   /** See `ProxyOptions`. */
@@ -37,7 +36,7 @@ export class ServedMethods {
   readonly #isAdvertised: boolean;
 
   constructor(deps: ServedMethodsDeps, sessionOf: (peer: Peer) => ClientSession) {
-    const { clock, logger, onInternalError, pool, budget, headers, advertisedUrls: clientUrls } = deps;
+    const { clock, logger, onInternalError, pool, headers, advertisedUrls: clientUrls } = deps;
     const identify = ({ metadata, peer }: ServerCall): Caller => {
       const passed = [...metadata.entries()].filter(([name]) => !streamField.test(name));
       if (headers.isLocalClient(metadata)) passed.push(localClientField);
@@ -51,7 +50,7 @@ export class ServedMethods {
       maxReceiveBytes: callLimits.bufferedMessageBytesMax,
       hooks: { onCallEnd: ({ code }) => deps.ended(code === StatusCode.unavailable ? code : undefined) },
     }).addService([
-      watchMethod({ pool, budget, identify, outlastsOutages: false }),
+      watchMethod({ pool, identify, outlastsOutages: false }),
       keepAliveMethod({ pool, identify, intervalMs: 0 }),
       unary({ ...MemberList, request: encoded }, async (message, call) => {
         const request = { ...identify(call), path: call.path, memory: call.memory, message };

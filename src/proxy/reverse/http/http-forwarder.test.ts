@@ -35,7 +35,7 @@ async function serve(t: TestContext, ...members: (RequestListener | "closed")[])
       const server = createServer(member === "closed" ? undefined : member);
       const port = await listen(t, server);
       if (member === "closed") server.close();
-      return { endpoint: `http://127.0.0.1:${port}`, upstream: {}, useBeside: () => () => {} };
+      return { endpoint: `http://127.0.0.1:${port}`, member: {}, useBeside: () => () => {} };
     }),
   );
   let turn = 0;

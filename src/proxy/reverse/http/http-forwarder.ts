@@ -17,8 +17,8 @@ import {
   type Member,
   type MemberLink,
   type MemberPool,
+  memberLimits,
   type ProxiedMethod,
-  upstreamLimits,
 } from "../../core/index.ts";
 import { httpLimits } from "../limits.ts";
 
@@ -124,7 +124,7 @@ export class HttpForwarder {
       if (link === undefined || progress.isClientGone) throw new NoMemberError("no member can be reached");
       const mayRepeat = (): boolean =>
         kept !== undefined &&
-        attempt < upstreamLimits.attemptsMax &&
+        attempt < memberLimits.attemptsMax &&
         decideRetry(request.kind, { failure: progress.isSent ? "unavailable" : "unprocessed", isRelayed: true });
       const isTimed = request.kind.kind === "renewals" && kept !== undefined && kept.length > 0 && attempt === 1;
       const timer = isTimed
@@ -133,11 +133,11 @@ export class HttpForwarder {
       try {
         const result = await this.#exchange(link, request, { kept, progress });
         const isUnavailable = result.response.statusCode === 503 && request.target.startsWith("/v3");
-        if (!isUnavailable || !pool.leave(session, link.upstream) || !mayRepeat()) return result;
+        if (!isUnavailable || !pool.leave(session, link.member) || !mayRepeat()) return result;
         result.response.destroy();
       } catch (error) {
         if (progress.isClientGone) throw error;
-        if (!progress.isSent) pool.leave(session, link.upstream);
+        if (!progress.isSent) pool.leave(session, link.member);
         if (!mayRepeat()) throw error;
       } finally {
         timer?.cancel();
@@ -211,7 +211,7 @@ export class HttpForwarder {
   }
 
   #open(link: MemberLink, { method, target, headers }: ForwardedRequest): ClientRequest {
-    const { upstream } = link;
+    const { member } = link;
     const { readTimeoutMs } = this.#options;
     const url = new URL(link.endpoint);
     const isSecure = url.protocol === "https:" || url.protocol === "unixs:";
@@ -220,8 +220,8 @@ export class HttpForwarder {
       : parseUrlAddress(url);
     const { agent, host, lookup } = this.#options.transportFor(url);
     // What has silenced or closed a member's HTTP/2 connection has probably done the same to the idle ones here.
-    if (this.#lastLinks.getOrInsert(upstream, link) !== link) {
-      this.#lastLinks.set(upstream, link);
+    if (this.#lastLinks.getOrInsert(member, link) !== link) {
+      this.#lastLinks.set(member, link);
       for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
     }
     const outgoing = openRequest({
@@ -236,7 +236,7 @@ export class HttpForwarder {
       headers: {
         ...headers,
         ...(host !== undefined && { host }),
-        ...(upstream.lendsIdentity && lacksV2Login(target, headers) && { authorization: noLogin }),
+        ...(member.lendsIdentity && lacksV2Login(target, headers) && { authorization: noLogin }),
       },
       protocol: isSecure ? "https:" : "http:",
     });

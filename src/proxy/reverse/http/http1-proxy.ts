@@ -109,7 +109,7 @@ export class Http1Proxy extends Server {
   }
 
   #sessionOf(socket: Duplex): ClientSession {
-    const known = this.#sessions.get(socket) ?? { upstream: undefined };
+    const known = this.#sessions.get(socket) ?? { member: undefined };
     this.#sessions.set(socket, known);
     return known;
   }

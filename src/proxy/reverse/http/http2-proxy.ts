@@ -63,7 +63,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
     body,
     bodyBytes: isLast ? 0 : head.contentLength,
     memory: stream.memory,
-    session: { upstream: undefined },
+    session: { member: undefined },
     onGone: (listener) => outlet.onGone(listener),
   });
   body.resume();

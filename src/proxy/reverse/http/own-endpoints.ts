@@ -48,8 +48,8 @@ const endpoints = {
   "/health": (source: OwnSource, { query }: OwnRequest): HttpResponse => {
     const reason = findHealthProblem(source.pool, query.get("serializable") === "true");
     // An alarm does not fail the check: reads still work, and no other proxy would do better.
-    const { fit, upstreams } = source.pool;
-    const alarms = [...new Set((fit.length > 0 ? fit : upstreams).flatMap(({ state }) => state?.alarms ?? []))];
+    const { fit, members } = source.pool;
+    const alarms = [...new Set((fit.length > 0 ? fit : members).flatMap(({ state }) => state?.alarms ?? []))];
     const body = JSON.stringify({
       health: reason === "" ? "true" : "false",
       reason,
@@ -67,7 +67,7 @@ const endpoints = {
   },
   /** As in etcd's v2 proxy. */
   "/v2/config/local/proxy": ({ pool }: OwnSource): HttpResponse => {
-    const used = pool.upstreams.filter(({ health }) => health !== "unfit" && health !== "learner");
+    const used = pool.members.filter(({ health }) => health !== "unfit" && health !== "learner");
     const body = `${JSON.stringify({ endpoints: used.map(({ url }) => url) })}\n`;
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },

@@ -1,7 +1,7 @@
 import { includesUrl } from "../../../platform/address/index.ts";
 import { errorMessage, type Logger, type Timer, withTls } from "../../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
-import { MemberPool, type ProbeResult, probeCall, type UpstreamDeps, upstreamLimits } from "../../core/index.ts";
+import { type MemberDeps, MemberPool, memberLimits, type ProbeResult, probeCall } from "../../core/index.ts";
 import { followLimits } from "../limits.ts";
 import { type BindingDeps, ClusterBinding } from "./cluster-binding.ts";
 import type { KnownCluster, ListedCluster } from "./known-cluster.ts";
@@ -15,7 +15,7 @@ export interface Seeds {
   readonly clientUrls: readonly string[];
 }
 
-interface FollowerDeps extends BindingDeps, UpstreamDeps {
+interface FollowerDeps extends BindingDeps, MemberDeps {
   /** @throws {Error} while DNS or the discovery service is unavailable */
   findSeeds(): Promise<Seeds>;
   /** Requests the member list from a peer URL. */
@@ -61,7 +61,7 @@ export class ClusterFollower {
 
   /** The pool may also have other URLs of the same members, so it counts only until they are listed. */
   get memberCount(): number {
-    return this.#members.length || this.#pool.upstreams.length;
+    return this.#members.length || this.#pool.members.length;
   }
 
   start(): void {
@@ -71,7 +71,7 @@ export class ClusterFollower {
 
   /** Schedules a refresh after a member has failed or recovered, because the member list may have changed. */
   refreshSoon(): void {
-    this.#binding.setHasLeader(this.#pool.upstreams.some(({ health }) => health === "fit" || health === "behind"));
+    this.#binding.setHasLeader(this.#pool.members.some(({ health }) => health === "fit" || health === "behind"));
     if (this.#isSearching) return;
     const isFirst = this.#binding.known.clientUrls.length === 0 && this.#pool.fit.length > 0;
     this.#later(isFirst ? 0 : searchMs);
@@ -149,14 +149,14 @@ export class ClusterFollower {
 
   /** Fetches the member list from a member that has a leader. */
   async #fetchMembers(): Promise<boolean> {
-    for (const upstream of this.#pool.fit) {
-      const [link] = upstream.dialer.links;
+    for (const member of this.#pool.fit) {
+      const [link] = member.dialer.links;
       if (link === undefined) continue;
       try {
         const { header, members } = await probeCall(link, MemberList, MemberListRequest.create());
         if (this.#adopt({ clusterId: header?.clusterId ?? 0n, members })) return true;
       } catch (error) {
-        this.#logFailure(upstream.url, error);
+        this.#logFailure(member.url, error);
       }
     }
     return false;
@@ -228,7 +228,7 @@ export class ClusterFollower {
 
   /** Looks for copies of the cluster at the addresses in the settings that are not those of members. */
   #visitOtherSeeds(): void {
-    const used = new Set(this.#pool.upstreams.flatMap(({ urls }) => urls));
+    const used = new Set(this.#pool.members.flatMap(({ urls }) => urls));
     const others = this.#seeds.clientUrls.filter((seed) => !used.has(seed) && !this.#aliases.has(seed));
     for (const url of others) {
       const visit: MemberPool = new MemberPool({
@@ -244,7 +244,7 @@ export class ClusterFollower {
         },
       });
       visit.use([[url]]);
-      this.#deps.clock.after(upstreamLimits.responseMs, () => visit.stop());
+      this.#deps.clock.after(memberLimits.responseMs, () => visit.stop());
     }
   }
 

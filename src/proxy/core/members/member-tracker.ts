@@ -9,16 +9,16 @@ import {
 import type { MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import { afterAbout } from "../../../platform/base/index.ts";
 import { pushLimits } from "../../../wire/http/index.ts";
-import { upstreamLimits } from "../limits.ts";
+import { memberLimits } from "../limits.ts";
 import { classifyHealth, type Health, isClearlyBetter, type MemberReport } from "./classify-health.ts";
-import type { Member, UpstreamDeps } from "./member.ts";
+import type { Member, MemberDeps } from "./member.ts";
 import { MemberDialer } from "./member-dialer.ts";
 import type { MemberLink } from "./member-link.ts";
 import { type ProbeResult, probeState } from "./probe.ts";
 import { readReports } from "./reports.ts";
 
 /** What a member needs to know about the others. */
-interface UpstreamPool {
+interface TrackerPool {
   changed(): void;
   /** Records a member's log index, and returns one that the cluster had reached before this round of polls. */
   exchangeIndex(index: number): number;
@@ -33,7 +33,7 @@ interface UpstreamPool {
 }
 
 /** The proxy's view of one member: its health, from its reports and from the progress of its requests. */
-export class Upstream implements Member {
+export class MemberTracker implements Member {
   readonly urls: readonly string[];
   readonly dialer: MemberDialer;
   readonly tieBreaker: number;
@@ -43,8 +43,8 @@ export class Upstream implements Member {
   roundTripMs: number = Number.POSITIVE_INFINITY;
   /** From its last report, also while it cannot be reached. */
   keepsSharedCandidates = false;
-  readonly #deps: UpstreamDeps;
-  readonly #pool: UpstreamPool;
+  readonly #deps: MemberDeps;
+  readonly #pool: TrackerPool;
   #probed: ProbeResult | undefined;
   #reportedHealth: Health = "unfit";
   /** It has made no progress while another member did. */
@@ -60,7 +60,7 @@ export class Upstream implements Member {
   #changedMs: MonotonicMs = 0;
   #worseSinceMs: MonotonicMs | undefined;
 
-  constructor(urls: readonly string[], deps: UpstreamDeps, pool: UpstreamPool) {
+  constructor(urls: readonly string[], deps: MemberDeps, pool: TrackerPool) {
     this.urls = urls;
     this.tieBreaker = deps.fraction();
     this.#deps = deps;
@@ -71,7 +71,7 @@ export class Upstream implements Member {
       dead: (reason) => this.failed(reason),
       findHealthy: async (limit) => {
         const link = await pool.findHealthy(limit);
-        this.#isStalled = link.upstream !== this;
+        this.#isStalled = link.member !== this;
         this.#changed();
         return link;
       },
@@ -126,11 +126,6 @@ export class Upstream implements Member {
   /** For how long its health and impairment have been the same. */
   get unchangedMs(): number {
     return this.#deps.clock.monotonicMs() - this.#changedMs;
-  }
-
-  /** For how long it has been fit and not impaired. */
-  get healthyMs(): number {
-    return this.health === "fit" && this.impairment === 0 ? this.unchangedMs : 0;
   }
 
   get worseMs(): number {
@@ -218,7 +213,7 @@ export class Upstream implements Member {
     if (result !== "silent") this.#update(result, sentMs);
     while (isCurrent() && this.canPush && (await this.#readPushed(link)));
     if (!isCurrent()) return;
-    this.#pollTimer = afterAbout(clock, upstreamLimits.pollMs, () => {
+    this.#pollTimer = afterAbout(clock, memberLimits.pollMs, () => {
       const { links } = this.dialer;
       if (isCurrent()) void this.#follow(links.find(({ isSilent }) => !isSilent) ?? links[0]!);
     });
@@ -241,7 +236,7 @@ export class Upstream implements Member {
       },
     });
     if (outcome === "silent" && !(await link.makesProgress())) this.#changed();
-    return outcome === "ended" && clock.monotonicMs() - sentMs >= upstreamLimits.pollMs;
+    return outcome === "ended" && clock.monotonicMs() - sentMs >= memberLimits.pollMs;
   }
 
   #update(result: ProbeResult, sentMs: MonotonicMs): void {
@@ -291,11 +286,11 @@ export class Upstream implements Member {
     const { health } = this;
     const isSettled = health === "unfit" ? this.movables.size === 0 : health === "fit" && this.impairment === 0;
     if (isSettled) return;
-    this.#review ??= clock.after(upstreamLimits.pollMs, () => {
+    this.#review ??= clock.after(memberLimits.pollMs, () => {
       this.#review = undefined;
       this.#changed();
       if (this.#isStalled || this.health === "silent") void this.checkProgress();
-      const { unhealthy, slowDisk } = upstreamLimits.worseMs;
+      const { unhealthy, slowDisk } = memberLimits.worseMs;
       if (this.#isStopped || this.worseMs >= (this.impairment === 1 ? slowDisk : unhealthy)) this.#moveStreams();
     });
   }

@@ -1,0 +1,25 @@
+// To replay a failed seed: `npm run sim -- --forwarding --seed N`, with `--trace` line by line.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { byTier, testSeeds } from "../../../src/platform/base/testing/test-run.ts";
+import { passingRuns } from "../passing-runs.ts";
+import { rareStates } from "./forwarding-run.ts";
+
+const options = { isForwarding: true };
+
+test("the first seeds pass all checks, reach every rare state, and repeat exactly", async () => {
+  const reports = await passingRuns(
+    Array.from({ length: 100 }, (_, n) => n + 1),
+    options,
+  );
+  assert.deepEqual(
+    rareStates.filter((state) => !reports.some(({ faults }) => faults.has(state))),
+    [],
+  );
+  const { seed, traceDigest } = reports.at(-1)!;
+  assert.equal((await passingRuns([seed], options))[0]!.traceDigest, traceDigest);
+});
+
+test("further seeds pass all checks", async () => {
+  await passingRuns(testSeeds(byTier({ gate: 20, full: 100, explore: 1_000 })), options);
+});
