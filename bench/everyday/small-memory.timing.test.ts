@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { test } from "node:test";
+import { ownCommand } from "../../test/support/own-command.ts";
 
 // Read when the modules of the benchmark are loaded.
-process.env.ETCD_APPLIANCE = join(import.meta.dirname, "../../dist/test/bin/etcd");
+process.env.ETCD_APPLIANCE = ownCommand("etcd")[0];
 const { rows } = await import("./small-memory.ts");
 
 for (const row of rows) {
