@@ -30,7 +30,7 @@ test("random bursts come back from another thread unchanged and in order, and no
   let onMessage: OnRecord = () => assert.fail("unexpected");
   const channel = new Channel(own, { onMessage: (...message) => onMessage(...message), afterBatch: process.nextTick });
   t.after(() => channel.close());
-  for (let burst = 0; burst < byTier({ gate: 300, full: 10_000 }); burst++) {
+  for (let burst = 0; burst < byTier({ gate: 300, full: 2_000, explore: 10_000 }); burst++) {
     const sent = Array.from({ length: 1 + random.below(20) }, (): Parameters<OnRecord> => {
       return [1 + random.below(254), random.below(2 ** 31), random.bytes(random.below(2 ** random.below(11)))];
     });

@@ -35,5 +35,5 @@ test("a ring is a queue that never rejects a record while it is empty, also wher
     assert.deepEqual(read, expected);
     for (const entry of [...queued, undefined]) assert.deepEqual(readNext(reader), entry);
   });
-  fc.assert(property, { numRuns: byTier({ gate: 200, full: 5_000 }) });
+  fc.assert(property, { numRuns: byTier({ gate: 200, full: 1_000, explore: 5_000 }) });
 });

@@ -82,7 +82,7 @@ test("a power cut after the start that follows a kill finds the files of its lis
     await (await open(disk)).close();
     // The list that the start has found may never have been synced, and it has removed files because of it.
     if ((await listSegmentFiles(disk)).length === before.length) continue;
-    for (let cut = 0; cut < byTier({ gate: 6, full: 100 }); cut++) {
+    for (let cut = 0; cut < byTier({ gate: 6, full: 25, explore: 100 }); cut++) {
       const left = disk.crashed({ unsynced: "torn", random, names: "any" });
       await assertRecovers({ ...point, disk: left, name: `seed ${seed}: power cut ${cut} after a ${point.name}` });
     }

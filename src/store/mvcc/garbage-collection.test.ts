@@ -56,7 +56,7 @@ test("under steady overwrites the files stay below twice the live data, and each
   let putBytes = 0;
   let copiedBytes = 0;
   const known = new Set<object>();
-  for (let round = 0; round < byTier({ gate: 40, full: 400 }); round++) {
+  for (let round = 0; round < byTier({ gate: 40, full: 100, explore: 400 }); round++) {
     const { sizeBytes } = store;
     for (let n = 0; n < 100; n++) {
       // Some keys change much more often than others.
@@ -179,7 +179,7 @@ test("sizes and hashes do not depend on when garbage is collected", async () => 
   const eager = await open({ segmentBytes: 30_000 });
   const all = [never, background, eager];
   const random = new SeededRandom(testSeed);
-  for (let round = 0; round < byTier({ gate: 20, full: 200 }); round++) {
+  for (let round = 0; round < byTier({ gate: 20, full: 50, explore: 200 }); round++) {
     for (let n = 0; n < 20; n++) {
       const value = n > 0 && random.below(4) === 0 ? undefined : "v".repeat(random.below(3_000));
       const values = { [`k${random.below(30)}`]: value };

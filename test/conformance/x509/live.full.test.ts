@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { testSeed } from "../../../src/platform/base/testing/test-run.ts";
+import { byTier, testSeed } from "../../../src/platform/base/testing/test-run.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { generateChains } from "./generate-chains.ts";
 import { accepted, askGo, findRejection } from "./verdicts.ts";
 
 test("the verifier and Go agree on new chains", (t) => {
   if (requireUpstream(t, "go") === undefined) return;
-  const chains = generateChains(testSeed, 10_000);
+  const chains = generateChains(testSeed, byTier({ gate: 2_500, full: 2_500, explore: 10_000 }));
   const verdicts = askGo(chains);
   const rejections = chains.map(findRejection);
   const differences = rejections.flatMap((rejection, at) =>

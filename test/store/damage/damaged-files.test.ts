@@ -22,7 +22,7 @@ import { reads } from "./reads.ts";
 
 type Outcome = "all data" | "repaired" | "some errors" | "no start";
 
-const rounds = byTier({ gate: 1, full: 2 });
+const rounds = byTier({ gate: 1, full: 1, explore: 2 });
 const cases = byTier<readonly (readonly [FileKind, DamageKind])[]>({
   gate: [
     ["a sealed segment", "a flipped bit"],

@@ -8,7 +8,7 @@ import { cp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
+import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdutl, etcdutlOutput, startOn, storeOf } from "../../bin/etcdutl/etcdutl.ts";
 import type { FoundHash } from "../../bin/etcdutl/filling.ts";
 import { type CommandResult, runCommand } from "../../support/command.ts";
@@ -22,7 +22,7 @@ import { mayMount, SmallDisk } from "./small-disk.ts";
 
 const triesAll = process.env.INTERRUPTED_STEPS === "all";
 /** For each command and each interruption. */
-const stepsTried = 4;
+const stepsTried = byTier({ gate: 3, full: 3, explore: 4 });
 const interruptions = ["SIGKILL", "SIGTERM", "ENOSPC"] as const;
 type Interruption = (typeof interruptions)[number];
 
