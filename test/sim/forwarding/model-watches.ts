@@ -113,7 +113,9 @@ export class ModelWatches {
         value: Buffer.from(value ?? "", "latin1"),
       });
       const type = value === undefined ? mvccpb.EventType.DELETE : mvccpb.EventType.PUT;
-      part.push({ type, kv, prevKv: request.prevKv ? mvccpb.KeyValue.create({ key: kv.key }) : undefined });
+      part.push(
+        mvccpb.Event.create({ type, kv, prevKv: request.prevKv ? mvccpb.KeyValue.create({ key: kv.key }) : undefined }),
+      );
       watcher.isQuiet = false;
     }
     if (part.length > 0) this.#send({ watchId, events: part });
