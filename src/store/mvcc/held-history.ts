@@ -113,11 +113,13 @@ export class StoreHeldHistory implements HeldHistory {
     const from = { main, sub: subs.first };
     let readBytes = 0;
     let nextSub = subs.first;
-    for (let ref = history.findPage(main, subs.first); ref !== undefined; ref = history.pageAfter(ref)) {
+    const first = history.findPage(main, subs.first);
+    for (let ref = first; ref !== undefined; ref = history.pageAfter(ref)) {
       const page = history.cache.get(ref);
       if (page === undefined) {
         if (nextSub > subs.first) return { changes, nextSub };
-        return { kind: "missing", pages: pagesFrom(history, ref, { readAheadFrom: ref, bytes: heldStepBytes }) };
+        // The pages before this one are needed again. Otherwise a small cache would evict them in turns, for ever.
+        return { kind: "missing", pages: pagesFrom(history, first!, { readAheadFrom: ref, bytes: heldStepBytes }) };
       }
       const { bytes } = page;
       for (let offset = findRecord(page, from); offset < page.byteLength; offset = recordEnd(bytes, offset)) {

@@ -120,3 +120,17 @@ test("a revision that is no longer held cannot be read", async () => {
   large.held.release();
   await assert.rejects(client.takeLarge(), CompactedError);
 });
+
+test("a large revision is read to its end if the cache cannot hold its last page and the next one", async () => {
+  const fixture = await createWatchFixture({ pageCacheBytesMax: 0 });
+  const large = "v".repeat(1 << 20);
+  const small = Object.fromEntries(Array.from({ length: 1_001 }, (_, n) => [`k${n}`, ""]));
+  fixture.txn({ ...small, ka: large, kb: large, kc: large });
+  for (const key of ["x", "y"]) fixture.put(key, large);
+  await fixture.backend.commit();
+  const client = fixture.client();
+  client.create({ ...all, startRevision: 2n });
+  await fixture.settle();
+  assert.equal(client.take()[1]!.events.length, 1_004);
+  await fixture.close();
+});
