@@ -61,11 +61,10 @@ export async function hashRecords({ index, history, slicer }: HashTarget, range:
       await view.close();
       view = history.view();
     }
-    const scratch = Buffer.alloc(etcdRevisionBytes + 1);
     let crc = crc32c(0, Buffer.from("key"));
     for await (const records of freedAfterUse(view.records())) {
       if (recordMain(records, 0) > range.revision) break;
-      crc = hashChunk(crc, records, { range, scratch });
+      crc = hashChunk(crc, records, range);
       if (slicer.isDue) await slicer.pause();
     }
     return crc;
@@ -74,33 +73,33 @@ export async function hashRecords({ index, history, slicer }: HashTarget, range:
   }
 }
 
-function hashChunk(
-  crc: number,
-  records: Buffer,
-  { range, scratch }: { readonly range: HashedRange; readonly scratch: Buffer },
-): number {
-  for (let offset = 0, end = 0; offset < records.length; offset = end) {
+/**
+ * A record's header is as long as etcd's revision key, so it is overwritten with that key. All puts between two
+ * tombstones are then hashed in one call, which is long enough for the CPU's instruction.
+ */
+function hashChunk(crc: number, records: Buffer, range: HashedRange): number {
+  let hashedEnd = 0;
+  let offset = 0;
+  for (let end = 0; offset < records.length; offset = end) {
     end = recordEnd(records, offset);
     const main = recordMain(records, offset);
     if (main > range.revision) break;
     const isTombstone = recordIsTombstone(records, offset);
-    // Older etcd versions remove this tombstone in the compaction and newer ones keep it. It is not hashed, so that all
-    // versions agree.
-    if (isTombstone && main === range.compactRevision) continue;
-    crc = hashRecord(crc, { main, sub: recordSub(records, offset), isTombstone, scratch });
-    crc = crc32c(crc, records, recordPayloadStart(offset), end);
+    writeEtcdRevision(records, { main, sub: recordSub(records, offset) }, offset);
+    if (!isTombstone) continue;
+    if (main === range.compactRevision) {
+      // Older etcd versions remove this tombstone in the compaction and newer ones keep it. It is not hashed, so that
+      // all versions agree.
+      crc = crc32c(crc, records, hashedEnd, offset);
+      hashedEnd = end;
+    } else {
+      crc = crc32c(crc, records, hashedEnd, recordPayloadStart(offset));
+      // The mark follows the key. It takes the place of the last byte that was hashed.
+      hashedEnd = recordPayloadStart(offset) - 1;
+      records[hashedEnd] = tombstoneMark;
+    }
   }
-  return crc;
-}
-
-function hashRecord(
-  crc: number,
-  record: Revision & { readonly isTombstone: boolean; readonly scratch: Buffer },
-): number {
-  const { scratch } = record;
-  writeEtcdRevision(scratch, record, 0);
-  scratch[etcdRevisionBytes] = tombstoneMark;
-  return crc32c(crc, scratch, 0, etcdRevisionBytes + (record.isTombstone ? 1 : 0));
+  return crc32c(crc, records, hashedEnd, offset);
 }
 
 /**
