@@ -13,7 +13,7 @@ import {
   type Reading,
   readLoaded,
 } from "../mvcc/index.ts";
-import { buildFilter, readLimit, resolveOrder, type Sorting } from "./range.ts";
+import { buildFilter, findSorting, readLimit, type Sorting } from "./range.ts";
 import { type HeldQuery, RangeSteps, readInOrder, readKeys, toShown } from "./range-steps.ts";
 import type { ReadBudget } from "./read-budget.ts";
 import type { PendingReads, ResponseRoom, StoredPayloads } from "./results.ts";
@@ -64,16 +64,15 @@ export class DeferredReads implements PendingReads {
 
   *run(room: ResponseRoom): Reading<never> {
     for (const range of this.#ranges.splice(0)) {
-      const order = resolveOrder(range.request);
-      const selecting =
-        order === "as found" ? this.#selectInOrder(range, room) : this.#selectSorted(range, order, room);
+      const order = findSorting(range.request);
+      const selecting = order === undefined ? this.#selectInOrder(range, room) : this.#selectSorted(range, order, room);
       const selection = yield* selecting;
       this.hasStored ||= selection.stored !== undefined;
       range.fill(selection);
     }
   }
 
-  /** Passes the range's key-values to `visit` in key order, in steps, until it returns false. */
+  /** Passes the range's key-values to `visit` in its order, in steps, until it returns false. */
   *scan(query: HeldQuery, visit: (payloads: readonly Payload[]) => boolean): Reading<never> {
     const steps = new RangeSteps(this.held, query);
     while (!steps.isDone && visit(yield* this.#step(steps, false)));
@@ -132,7 +131,7 @@ export class DeferredReads implements PendingReads {
     return { payloads: [], stored: { ...size, held, read }, more };
   }
 
-  *#selectSorted(range: DeferredRange, order: Sorting | "backwards", room: ResponseRoom): Reading<never, Selection> {
+  *#selectSorted(range: DeferredRange, order: Sorting, room: ResponseRoom): Reading<never, Selection> {
     const { held } = this;
     const { request } = range;
     const limit = readLimit(request);

@@ -27,7 +27,7 @@ export function* sortInSteps<T>(items: readonly T[], compare: Comparison<T>): St
 
 function* merge<T>(left: readonly T[], right: readonly T[], compare: Comparison<T>): Steps<readonly T[]> {
   if (right.length === 0) return left;
-  // This fast path serves a descending sort by key, whose input is in exactly the reverse order.
+  // This fast path serves input in exactly the reverse order, such as a queue with its newest key first.
   if (compare(right.at(-1)!, left[0]!) < 0) {
     yield;
     return right.concat(left);

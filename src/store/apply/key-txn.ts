@@ -1,6 +1,7 @@
 import { assert, etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import {
+  continueAt,
   type FoundRange,
   type KeyState,
   type Payload,
@@ -102,22 +103,22 @@ export class KeyTxn {
     return this.#write.state(key);
   }
 
-  /** Passes the range's key-values to `visit` in key order, in steps, until it returns false. */
+  /** Passes the range's key-values to `visit` in its order, in steps, until it returns false. */
   *scan(query: RangeQuery, visit: (payloads: readonly Payload[]) => boolean): Steps<void> {
     if (query.end === singleKey) {
       visit((yield* whenLoaded(() => this.#write.range(query))).payloads);
       return;
     }
     let left = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
-    for (let { key } = query; ; ) {
+    for (let rest = query; ; ) {
       const keysMax = Math.min(this.#space.stepKeys, left);
-      const { payloads, nextKey } = yield* whenLoaded(() => this.#write.rangeStep({ ...query, key }, keysMax));
+      const { payloads, nextKey } = yield* whenLoaded(() => this.#write.rangeStep(rest, keysMax));
       left -= payloads.length;
       if (!visit(payloads) || nextKey === undefined || left === 0) {
         if (this.isDue(payloads.length)) yield;
         return;
       }
-      key = nextKey;
+      rest = continueAt(rest, nextKey);
       yield;
     }
   }

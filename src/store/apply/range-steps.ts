@@ -1,6 +1,7 @@
 // Reads of a range from a held part of the history, one step at a time.
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import {
+  continueAt,
   type HeldHistory,
   heldStepRecords,
   isMissing,
@@ -20,30 +21,28 @@ type RangeRequest = etcdserverpb.RangeRequest;
 /** A range at a fixed point in the history. */
 export type HeldQuery = RangeQuery & Moment;
 
-/** The key-values of a query in key order, up to its limit. */
+/** The key-values of a query in its order, up to its limit. */
 export class RangeSteps {
   readonly #held: HeldHistory;
-  readonly #query: HeldQuery;
-  #nextKey: Key | undefined;
+  #rest: HeldQuery | undefined;
   #left: number;
 
   constructor(held: HeldHistory, query: HeldQuery) {
     this.#held = held;
-    this.#query = query;
-    this.#nextKey = query.key;
+    this.#rest = query;
     this.#left = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
   }
 
   get isDone(): boolean {
-    return this.#nextKey === undefined || this.#left === 0;
+    return this.#rest === undefined || this.#left === 0;
   }
 
   /** Reads one step (see `HeldHistory.range`). An empty result does not mean the end, so check `isDone`. */
   next({ recordsMax = heldStepRecords, sizesOnly = false } = {}): readonly Payload[] | Missing {
     const bounds = { recordsMax: Math.min(recordsMax, this.#left), sizesOnly };
-    const step = this.#held.range({ ...this.#query, key: this.#nextKey! }, bounds);
+    const step = this.#held.range(this.#rest!, bounds);
     if (isMissing(step)) return step;
-    this.#nextKey = step.nextKey;
+    this.#rest = step.nextKey === undefined ? undefined : continueAt(this.#rest!, step.nextKey);
     this.#left -= step.payloads.length;
     return step.payloads;
   }

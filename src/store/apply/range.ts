@@ -1,5 +1,14 @@
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
-import { type FoundRange, type Payload, type RangeQuery, withoutValue } from "../mvcc/index.ts";
+import {
+  type FoundRange,
+  type Payload,
+  type RangeQuery,
+  readCreateRevision,
+  readModRevision,
+  readValue,
+  readVersion,
+  withoutValue,
+} from "../mvcc/index.ts";
 import type { RangeResult } from "./results.ts";
 
 type RangeRequest = etcdserverpb.RangeRequest;
@@ -7,11 +16,11 @@ const { SortOrder, SortTarget } = etcdserverpb;
 
 /**
  * Builds the store's query for a range request. It asks for one key-value more than the limit, to learn whether there
- * are more. Filters and an explicit sort order need the whole range. As in etcd, a sort target without a sort order
- * sorts only the key-values that the limited query returns.
+ * are more. Filters need the whole range, and so does a sort order for any target but the key. As in etcd, a sort
+ * target without a sort order sorts only the key-values that the limited query returns.
  */
 export function rangeQuery(request: RangeRequest): RangeQuery {
-  const isSorted = request.sortOrder !== SortOrder.NONE && resolveOrder(request) !== "as found";
+  const isSorted = request.sortOrder !== SortOrder.NONE && findSorting(request) !== undefined;
   const needsAll = isSorted || hasFilter(request);
   const limit = clampToNumber(request.limit);
   return {
@@ -20,6 +29,7 @@ export function rangeQuery(request: RangeRequest): RangeQuery {
     revision: clampToNumber(request.revision),
     limit: needsAll || limit <= 0 ? 0 : limit + 1,
     countOnly: request.countOnly,
+    isDescending: request.sortTarget === SortTarget.KEY && request.sortOrder === SortOrder.DESCEND,
   };
 }
 
@@ -41,10 +51,9 @@ export function shapeRange(request: RangeRequest, found: FoundRange): RangeResul
   const isWanted = buildFilter(request);
   let payloads = found.payloads;
   if (isWanted !== undefined) payloads = payloads.filter(isWanted);
-  const order = resolveOrder(request);
-  if (order === "backwards") payloads = payloads.toReversed();
-  else if (order !== "as found") {
-    const sorted = payloads.map((payload) => sortItem(payload, order));
+  const order = findSorting(request);
+  if (order !== undefined) {
+    const sorted = payloads.map((payload) => ({ payload, by: order.by(payload) }));
     payloads = sorted.sort(order.compare).map((item) => item.payload);
   }
   const limit = readLimit(request);
@@ -71,51 +80,44 @@ export function hasFilter(request: RangeRequest): boolean {
 /** Returns a predicate for the request's revision filters, or undefined if it has none. */
 export function buildFilter(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
   if (!hasFilter(request)) return undefined;
-  const within = (value: number, min: bigint, max: bigint): boolean =>
-    (min === 0n || value >= min) && (max === 0n || value <= max);
-  return (payload) => {
-    const pair = decodePayload(payload);
-    return (
-      within(pair.modRevision, request.minModRevision, request.maxModRevision) &&
-      within(pair.createRevision, request.minCreateRevision, request.maxCreateRevision)
-    );
-  };
+  const hasMod = buildBounds(request.minModRevision, request.maxModRevision);
+  const hasCreate = buildBounds(request.minCreateRevision, request.maxCreateRevision);
+  return (payload) => hasMod(readModRevision(payload)) && hasCreate(readCreateRevision(payload));
 }
 
-/** A key-value and its sort value. */
+/** A bound of 0 is not set. */
+function buildBounds(min: bigint, max: bigint): (revision: number) => boolean {
+  const [low, high] = [Number(min), max === 0n ? Number.POSITIVE_INFINITY : Number(max)];
+  return (revision) => revision >= low && revision <= high;
+}
+
 interface SortItem {
-  readonly payload: Payload;
   readonly by: number | Buffer;
 }
 
 export interface Sorting {
-  by(pair: mvccpb.KeyValue): number | Buffer;
-  compare(a: Pick<SortItem, "by">, b: Pick<SortItem, "by">): number;
+  by(payload: Payload): SortItem["by"];
+  compare(a: SortItem, b: SortItem): number;
 }
 
-/** The order of key-values that a request wants; the store returns them in key order. */
-export function resolveOrder(request: RangeRequest): "as found" | "backwards" | Sorting {
-  const descending = request.sortOrder === SortOrder.DESCEND;
-  const by = sortedBy[request.sortTarget];
-  if (by === undefined) {
-    const isByKey = request.sortTarget === SortTarget.KEY;
-    return isByKey && descending ? "backwards" : "as found";
-  }
-  return { by, compare: descending ? (a, b) => ascending(b, a) : ascending };
-}
-
-function sortItem(payload: Payload, { by }: Sorting): SortItem {
-  return { payload, by: by(decodePayload(payload)) };
+/** Returns undefined for an order by key, in which the store returns the key-values itself. */
+export function findSorting({ sortTarget, sortOrder }: RangeRequest): Sorting | undefined {
+  const by = sortedBy[sortTarget];
+  return by && { by, compare: sortOrder === SortOrder.DESCEND ? descending : ascending };
 }
 
 const sortedBy: Readonly<Record<number, Sorting["by"]>> = {
-  [SortTarget.VERSION]: (pair) => pair.version,
-  [SortTarget.CREATE]: (pair) => pair.createRevision,
-  [SortTarget.MOD]: (pair) => pair.modRevision,
-  [SortTarget.VALUE]: (pair) => pair.value,
+  [SortTarget.VERSION]: readVersion,
+  [SortTarget.CREATE]: readCreateRevision,
+  [SortTarget.MOD]: readModRevision,
+  [SortTarget.VALUE]: readValue,
 };
 
-function ascending({ by: a }: Pick<SortItem, "by">, { by: b }: Pick<SortItem, "by">): number {
+function descending(a: SortItem, b: SortItem): number {
+  return ascending(b, a);
+}
+
+function ascending({ by: a }: SortItem, { by: b }: SortItem): number {
   return typeof a === "number" ? a - (b as number) : Buffer.compare(a, b as Buffer);
 }
 

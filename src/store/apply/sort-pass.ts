@@ -2,10 +2,9 @@
 // response needs and the memory budget allows. If some did not fit, the next pass continues after the last one kept.
 import { etcdError } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { Key, Payload } from "../mvcc/index.ts";
+import { type Key, type Payload, payloadKey, withoutValue } from "../mvcc/index.ts";
 import { compareKeys, sortedRunItems, sortInSteps } from "./item-steps.ts";
-import { decodePayload, type Sorting } from "./range.ts";
-import { toShown } from "./range-steps.ts";
+import type { Sorting } from "./range.ts";
 import type { ResponseRoom } from "./results.ts";
 import type { Steps } from "./steps.ts";
 
@@ -24,7 +23,7 @@ export interface SortedKey {
 
 interface SortPassOptions {
   readonly request: etcdserverpb.RangeRequest;
-  readonly order: Sorting | "backwards";
+  readonly order: Sorting;
   readonly memory: ResponseRoom["memory"];
   /** The last key of the previous pass. */
   readonly after: SortedKey | undefined;
@@ -87,10 +86,7 @@ export class SortPass {
   }
 
   /** Ties are in key order, as after a stable sort. */
-  readonly #compare = (a: SortedKey, b: SortedKey): number => {
-    const { order } = this.#options;
-    return order === "backwards" ? compareKeys(b, a) : order.compare(a, b) || compareKeys(a, b);
-  };
+  readonly #compare = (a: SortedKey, b: SortedKey): number => this.#options.order.compare(a, b) || compareKeys(a, b);
 
   *#keepFirst(count: number): Steps<void> {
     const keys = this.#keys;
@@ -105,10 +101,8 @@ export class SortPass {
 
   #toSortedKey(payload: Payload): SortedKey {
     const { request, order } = this.#options;
-    const keyValue = decodePayload(payload);
-    const { start, end } = toShown(request, [payload])[0]!;
-    const by = order === "backwards" ? 0 : order.by(keyValue);
-    return { key: keyValue.key.toString("latin1"), by, bytes: end - start };
+    const { start, end } = request.keysOnly ? withoutValue(payload) : payload;
+    return { key: payloadKey(payload), by: order.by(payload), bytes: end - start };
   }
 }
 

@@ -82,6 +82,7 @@ class Model {
       const asked = Number(requestRange.revision);
       const source = asked > 0 ? this.history[asked]! : pairs;
       const all = inRange(source, text(requestRange.key), text(requestRange.rangeEnd));
+      if (requestRange.sortOrder === etcdserverpb.SortOrder.DESCEND) all.reverse();
       const limit = Number(requestRange.limit);
       const shown = limit > 0 ? all.slice(0, limit) : all;
       return { count: all.length, more: shown.length < all.length, pairs: shown };
@@ -205,7 +206,13 @@ const compare = fc
   });
 
 const range = fc
-  .record({ key, rangeEnd: end, limit: small, revision: fc.constantFrom(0, 0, 0, 1, 2, 3, 4) })
+  .record({
+    key,
+    rangeEnd: end,
+    limit: small,
+    revision: fc.constantFrom(0, 0, 0, 1, 2, 3, 4),
+    sortOrder: fc.constantFrom(...Object.values(etcdserverpb.SortOrder)),
+  })
   .map(({ limit, revision, ...at }) => {
     const numbers = { limit: BigInt(limit), revision: BigInt(revision) };
     return RequestOp.create({ requestRange: RangeRequest.create({ ...at, ...numbers }) });

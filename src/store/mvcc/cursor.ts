@@ -1,7 +1,7 @@
 import type { Slicer } from "../../platform/base/index.ts";
 import { readStep, retainable, type StepBounds, type View } from "./range.ts";
 import type { OpenReader } from "./readers.ts";
-import type { Cursor, Payload, RangeQuery } from "./store-contract.ts";
+import { type Cursor, continueAt, type Payload, type RangeQuery } from "./store-contract.ts";
 
 /** Index entries examined between two checks of the clock. */
 const stepEntries = 4096;
@@ -16,23 +16,22 @@ interface CursorParts {
 export class StoreCursor implements Cursor {
   readonly revision: number;
   readonly #parts: CursorParts;
-  readonly #query: RangeQuery;
-  #nextKey: string | undefined;
+  /** What has not been read yet. */
+  #rest: RangeQuery | undefined;
 
   /** @param query must have an explicit revision, not 0 for the current one */
   constructor(query: RangeQuery, parts: CursorParts) {
     this.revision = query.revision;
-    this.#query = query;
+    this.#rest = query;
     this.#parts = parts;
-    this.#nextKey = query.key;
   }
 
   async next(recordsMax: number, bytesMax = Number.POSITIVE_INFINITY): Promise<readonly Payload[]> {
     const gathered: Payload[] = [];
     let bytes = 0;
-    while (this.#nextKey !== undefined && gathered.length < recordsMax && bytes < bytesMax) {
+    while (this.#rest !== undefined && gathered.length < recordsMax && bytes < bytesMax) {
       const left = { recordsMax: recordsMax - gathered.length, bytesMax: bytesMax - bytes };
-      const step = await this.#step(this.#nextKey, left);
+      const step = await this.#step(this.#rest, left);
       for (const { start, end } of step) bytes += end - start;
       gathered.push(...step);
       if (this.#parts.slicer.isDue) await this.#parts.slicer.pause();
@@ -40,19 +39,15 @@ export class StoreCursor implements Cursor {
     return gathered;
   }
 
-  async #step(key: string, bounds: Pick<StepBounds, "recordsMax" | "bytesMax">): Promise<readonly Payload[]> {
+  async #step(query: RangeQuery, bounds: Pick<StepBounds, "recordsMax" | "bytesMax">): Promise<readonly Payload[]> {
     const { view } = this.#parts;
     const { cache } = view.history;
-    // An empty end means "only the start key". Each step has a new start key, so such a range needs an explicit end, or
-    // a later step would read a key that was not requested.
-    const end = this.#query.end === "" ? `${this.#query.key}\0` : this.#query.end;
-    const query = { ...this.#query, key, end };
     const releases: (() => void)[] = [];
     try {
       for (;;) {
         const step = readStep(view, query, { ...bounds, entriesMax: stepEntries });
         if ("payloads" in step) {
-          this.#nextKey = step.nextKey;
+          this.#rest = step.nextKey === undefined ? undefined : continueAt(query, step.nextKey);
           return retainable(step.payloads, cache);
         }
         releases.push((await cache.load(step.pages)).release);
@@ -63,7 +58,7 @@ export class StoreCursor implements Cursor {
   }
 
   close(): void {
-    this.#nextKey = undefined;
+    this.#rest = undefined;
     this.#parts.reader.close();
   }
 }

@@ -19,6 +19,7 @@ import type {
   KeyBounds,
   Missing,
   Moment,
+  OrderedBounds,
   Payload,
   RangeQuery,
   RangeStep,
@@ -54,13 +55,13 @@ export class StoreHeldHistory implements HeldHistory {
   }
 
   range(
-    range: KeyBounds & Moment,
+    range: OrderedBounds & Moment,
     { recordsMax, sizesOnly }: Parameters<HeldHistory["range"]>[1],
   ): RangeStep | Missing {
     const { index } = this.#use();
     const into = new PayloadCollector();
     const wanted = Math.min(recordsMax, heldStepRecords);
-    const keys = index.walk(range.key, upperEnd(range), range.sub === undefined ? range.revision : range.revision - 1);
+    const keys = index.walk(range, range.sub === undefined ? range.revision : range.revision - 1);
     let found = 0;
     for (let examined = 0; !keys.isAtEnd; keys.step()) {
       if (found >= wanted || examined++ >= stepEntriesMax) break;
@@ -138,7 +139,7 @@ export class StoreHeldHistory implements HeldHistory {
     const { index } = this.#use();
     const { table } = index;
     const subs: number[] = [];
-    const keys = index.walk(range.key, upperEnd(range), main - 1);
+    const keys = index.walk(range, main - 1);
     for (let examined = 0; !keys.isAtEnd; keys.step()) {
       if (examined++ === heldStepRecords) return { first: 0, last: Number.POSITIVE_INFINITY };
       const id = entryOf(keys.number);
@@ -170,10 +171,6 @@ export class StoreHeldHistory implements HeldHistory {
     reader.wasUsed = true;
     return this.#view;
   }
-}
-
-function upperEnd({ key, end }: KeyBounds): string {
-  return end === "" ? `${key}\0` : end;
 }
 
 /** The record with the key's value at that moment; undefined if the key is not alive then. */

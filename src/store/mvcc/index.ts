@@ -1,7 +1,15 @@
 export { bumpRevision } from "./compaction.ts";
 export { CompactedError, CorruptPageError, FutureRevisionError } from "./errors.ts";
 export { hashRevisionEntries } from "./hash.ts";
-export { decodeKeyValue, withoutValue } from "./key-value.ts";
+export {
+  decodeKeyValue,
+  payloadKey,
+  readCreateRevision,
+  readModRevision,
+  readValue,
+  readVersion,
+  withoutValue,
+} from "./key-value.ts";
 export { openStore } from "./mvcc-store.ts";
 export type { PageLease, PageRef } from "./page.ts";
 export { createRevisionImporter, revisionEntries, revisionEntrySizes } from "./revision-entries.ts";

@@ -2,10 +2,10 @@ import type { Slicer } from "../../platform/base/index.ts";
 import { assert } from "../../platform/base/index.ts";
 import { type Appended, type EntryId, EntryTable, type KeyVersion } from "./entry-table.ts";
 import type { BatchedKey, KeyBatch } from "./key-batch.ts";
-import { aliveMark, KeyTree, staleMark, type TreePath } from "./key-tree.ts";
+import { type Counted, countAlive, findChangedSlots, KeyWalk } from "./key-ranges.ts";
+import { aliveMark, KeyTree, staleMark } from "./key-tree.ts";
 import { payloadKeyEnd, payloadKeyStart, type RecordHead } from "./key-value.ts";
-import type { NodeId } from "./node-memory.ts";
-import type { Key, KeyState, Payload, RangeEnd } from "./store-contract.ts";
+import type { ChangesQuery, Key, KeyState, OrderedBounds, Payload, RangeEnd } from "./store-contract.ts";
 
 // The index consists of a tree of all keys in byte order and an entry table with their metadata. The tree maps each key
 // to a number, which is `EntryId * 4` plus the flags `aliveMark` and `staleMark`. Scans test these flags for every key,
@@ -158,15 +158,15 @@ export class KeyIndex {
    * The range's entries in order. Any change of the index invalidates the walk.
    * @param aliveAt - skips leaves in which no key is alive at this revision
    */
-  walk(key: Key, end: RangeEnd, aliveAt: number): KeyWalk {
+  walk(range: OrderedBounds, aliveAt: number): KeyWalk {
     this.#located = undefined;
-    return new KeyWalk(this.tree, { key, end, aliveAt });
+    return new KeyWalk(this.tree, range, aliveAt);
   }
 
   /** Returns up to `keysMax` live keys of the range in order, and the key at which to continue. */
   liveKeys(key: Key, end: RangeEnd, keysMax: number): { keys: Key[]; next: Key | undefined } {
     const living: Key[] = [];
-    for (const walk = this.walk(key, end, Infinity); !walk.isAtEnd; walk.step()) {
+    for (const walk = this.walk({ key, end }, Infinity); !walk.isAtEnd; walk.step()) {
       if ((walk.number & aliveMark) === 0) continue;
       if (living.length === keysMax) return { keys: living, next: walk.key };
       living.push(walk.key);
@@ -177,7 +177,22 @@ export class KeyIndex {
   /** Number of keys of the range alive at the revision. @param isAlive called for entries with a newer record */
   countAlive(key: Key, end: RangeEnd, counted: Counted): number {
     this.#located = undefined;
-    return countAlive(this.tree, { from: key, to: rangeUpperBound(key, end) }, counted);
+    return countAlive(this.tree, { key, end }, counted);
+  }
+
+  /** The entries of the range with a record at or after `from`; undefined if too many would have to be examined. */
+  findChanged(query: ChangesQuery): EntryId[] | undefined {
+    this.#located = undefined;
+    const leaves = findChangedSlots(this.tree, query);
+    if (leaves === undefined) return undefined;
+    const ids: EntryId[] = [];
+    for (const { leaf, first, end } of leaves) {
+      for (let slot = first; slot < end; slot++) {
+        const id = entryOf(this.tree.number(leaf, slot));
+        if (this.table.mod(id) >= query.from) ids.push(id);
+      }
+    }
+    return ids;
   }
 
   /** Returns the tree's numbers from the key to the end of its leaf, and the first key of the next leaf. */
@@ -208,131 +223,4 @@ export function isStale(number: number): boolean {
 function numberOf(id: EntryId, marks: number): number {
   assert(id < entriesMax, "the tree has room for the entry ID");
   return id * 4 + marks;
-}
-
-/** Returns the exclusive end of a range, or undefined if it is unbounded. An inverted range becomes empty. */
-function rangeUpperBound(key: Key, end: RangeEnd): Key | undefined {
-  if (end === "\0") return undefined;
-  // The smallest key greater than `key` is key + "\0".
-  if (end === "") return `${key}\0`;
-  return end < key ? key : end;
-}
-
-/** Iterates over the keys of a range in order. Any change of the tree invalidates it. */
-export class KeyWalk {
-  readonly #tree: KeyTree;
-  readonly #aliveAt: number;
-  readonly #endLeaf: NodeId;
-  readonly #endSlot: number;
-  #leaf: NodeId;
-  #slot: number;
-  #count: number;
-
-  constructor(
-    tree: KeyTree,
-    { key, end, aliveAt }: { readonly key: Key; readonly end: RangeEnd; readonly aliveAt: number },
-  ) {
-    this.#tree = tree;
-    this.#aliveAt = aliveAt;
-    const upperBound = rangeUpperBound(key, end);
-    if (upperBound !== undefined) tree.find(upperBound);
-    this.#endLeaf = upperBound === undefined ? -1 : tree.leaf;
-    this.#endSlot = upperBound === undefined ? 0 : tree.slot;
-    tree.find(key);
-    this.#leaf = tree.leaf;
-    this.#slot = tree.slot;
-    this.#count = this.#slotsIn(this.#leaf);
-    this.#skipEnds();
-  }
-
-  get isAtEnd(): boolean {
-    return this.#leaf < 0;
-  }
-
-  /** Neither `number` nor `key` may be read once `isAtEnd` is true. */
-  get number(): number {
-    return this.#tree.number(this.#leaf, this.#slot);
-  }
-
-  get key(): Key {
-    return this.#tree.key(this.#leaf, this.#slot);
-  }
-
-  step(): void {
-    this.#slot++;
-    if (this.#slot >= this.#count) this.#skipEnds();
-  }
-
-  #slotsIn(leaf: NodeId): number {
-    const tree = this.#tree;
-    if (tree.aliveIn(leaf) === 0 && tree.newestIn(leaf) <= this.#aliveAt) return 0;
-    return leaf === this.#endLeaf ? this.#endSlot : tree.count(leaf);
-  }
-
-  #skipEnds(): void {
-    while (this.#slot >= this.#count) {
-      this.#leaf = this.#leaf === this.#endLeaf ? -1 : this.#tree.next(this.#leaf);
-      if (this.#leaf < 0) return;
-      this.#slot = 0;
-      this.#count = this.#slotsIn(this.#leaf);
-    }
-  }
-}
-
-/** Which keys are counted. */
-interface Counted {
-  /** The revision to count at. A node without newer records is counted from its totals and flags alone. */
-  readonly revision: number;
-  /** Reports whether a key was alive at `revision`. It is called for the keys of leaves that have newer records. */
-  readonly isAlive: (number: number) => boolean;
-}
-
-/** A node and the range of its keys to count. An undefined bound means the start or the end of the node. */
-interface Part {
-  readonly node: NodeId;
-  readonly level: number;
-  readonly low: TreePath | undefined;
-  readonly high: TreePath | undefined;
-}
-
-/** Counts the live keys in [from, to). If `to` is undefined, the range has no upper bound. */
-export function countAlive(
-  tree: KeyTree,
-  { from, to }: { readonly from: string; readonly to: string | undefined },
-  counted: Counted,
-): number {
-  tree.find(from);
-  const low = tree.way();
-  let high: TreePath | undefined;
-  if (to !== undefined) {
-    tree.find(to);
-    high = tree.way();
-  }
-  return countIn(tree, { node: tree.root, level: tree.height, low, high }, counted);
-}
-
-function countIn(tree: KeyTree, { node, level, low, high }: Part, counted: Counted): number {
-  const isNow = tree.newestIn(node) <= counted.revision;
-  if (isNow && low === undefined && high === undefined) return tree.aliveIn(node);
-  const first = low?.[level] ?? 0;
-  const last = high?.[level] ?? tree.count(node);
-  let alive = 0;
-  if (level === 0) {
-    for (let slot = first; slot < last; slot++) {
-      const number = tree.number(node, slot);
-      if (isNow) alive += number & aliveMark;
-      else if (counted.isAlive(number)) alive++;
-    }
-    return alive;
-  }
-  for (let at = first; at <= last; at++) {
-    const part = {
-      node: tree.child(node, at),
-      level: level - 1,
-      low: at === first ? low : undefined,
-      high: at === last ? high : undefined,
-    };
-    alive += countIn(tree, part, counted);
-  }
-  return alive;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
-import { countAlive, KeyWalk } from "./key-index.ts";
+import { countAlive, findChangedSlots, KeyWalk } from "./key-ranges.ts";
 import { aliveMark, KeyTree, staleMark } from "./key-tree.ts";
 
 /** Room for a handful of keys: a few thousand of them make five or more levels. */
@@ -45,14 +45,16 @@ class Pair {
     const inRange = this.sorted.filter(
       ([key]) => key >= from && (end === "\0" || (end === "" ? key === from : key < end)),
     );
-    const walked: [string, number][] = [];
-    const walk = new KeyWalk(this.tree, { key: from, end, aliveAt: -1 });
-    for (; !walk.isAtEnd; walk.step()) walked.push([walk.key, walk.number]);
-    assert.deepEqual(
-      walked,
-      inRange.map(([key, { number }]) => [key, number]),
-    );
-    const to = end === "\0" ? undefined : end === "" ? `${from}\0` : end < from ? from : end;
+    const range = { key: from, end };
+    for (const isDescending of [false, true]) {
+      const walked: [string, number][] = [];
+      const walk = new KeyWalk(this.tree, { ...range, isDescending }, -1);
+      for (; !walk.isAtEnd; walk.step()) walked.push([walk.key, walk.number]);
+      assert.deepEqual(
+        isDescending ? walked.reverse() : walked,
+        inRange.map(([key, { number }]) => [key, number]),
+      );
+    }
     for (const revision of [this.#newest, this.#newest >> 1]) {
       // Older keys are alive if their flag is set; every second one of the others counts as alive.
       const wasAlive = (number: number) => (number & 4) !== 0;
@@ -62,7 +64,15 @@ class Pair {
       const newestOf = new Map(this.sorted.map(([, { number, newest }]) => [number, newest]));
       const isAlive = (number: number) =>
         newestOf.get(number)! <= revision ? (number & aliveMark) !== 0 : wasAlive(number);
-      assert.equal(countAlive(this.tree, { from, to }, { revision, isAlive }), counted.length);
+      assert.equal(countAlive(this.tree, range, { revision, isAlive }), counted.length);
+
+      const findSlots = (keysMax: number) => findChangedSlots(this.tree, { ...range, from: revision, keysMax });
+      const examined = findSlots(inRange.length)!.flatMap((slots) =>
+        Array.from({ length: slots.end - slots.first }, (_, n) => this.tree.key(slots.leaf, slots.first + n)),
+      );
+      const isChanged = (key: string) => this.map.get(key)!.newest >= revision;
+      assert.deepEqual(examined.filter(isChanged), inRange.map(([key]) => key).filter(isChanged));
+      assert.equal(findSlots(examined.length - 1), undefined);
     }
   }
 }

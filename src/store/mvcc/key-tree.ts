@@ -96,6 +96,16 @@ export class KeyTree {
     return this.#nodes.memory.word(leaf, nextAt);
   }
 
+  previous(leaf: NodeId): NodeId {
+    return this.#nodes.memory.word(leaf, previousAt);
+  }
+
+  get lastLeaf(): NodeId {
+    let node = this.#root;
+    for (let level = this.#height; level > 0; level--) node = this.child(node, this.count(node));
+    return node;
+  }
+
   number(leaf: NodeId, slot: number): number {
     return this.#nodes.payload(leaf, slot);
   }

@@ -8,8 +8,11 @@ import {
   keyValueBytes,
   payloadKey,
   readCreateRevision,
+  readModRevision,
   readPutHead,
   readTombstone,
+  readValue,
+  readVersion,
   tombstoneBytes,
   withoutValue,
   writeKeyValue,
@@ -74,6 +77,8 @@ test("an encoded key-value is decoded, and the parts that the index needs are fo
       assert.deepEqual({ ...back, value: Uint8Array.from(back.value) }, fields);
       assert.equal(payloadKey(payload), fields.key);
       assert.equal(readCreateRevision(payload), createRevision);
+      assert.deepEqual([readModRevision(payload), readVersion(payload)], [modRevision, version]);
+      assert.deepEqual(readValue(payload), back.value);
       const head = { key: fields.key, createRevision, modRevision, version };
       assert.deepEqual(readPutHead(payload), head);
       assert.equal(readTombstone(payload), undefined);

@@ -157,6 +157,24 @@ export function readCreateRevision({ bytes, start, end }: Payload): number {
   return readVarint(bytes, varintEnd + keyLength + 1, end);
 }
 
+/** Like `readCreateRevision`. */
+export function readModRevision(payload: Payload): number {
+  readCreateRevision(payload);
+  return readVarint(payload.bytes, varintEnd + 1, payload.end);
+}
+
+/** Like `readCreateRevision`. */
+export function readVersion(payload: Payload): number {
+  readModRevision(payload);
+  return readVarint(payload.bytes, varintEnd + 1, payload.end);
+}
+
+/** The value of a put, as a view of its page. */
+export function readValue(payload: Payload): Buffer {
+  const { valueStart, to } = valueField(payload);
+  return payload.bytes.subarray(valueStart, to);
+}
+
 /**
  * Upstream etcd's `snapshot restore --bump-revision` writes an empty record, without even a key, at the new revision,
  * and compacts up to it. It is included in hashes; clients cannot read it, as no request may name the empty key.
@@ -284,11 +302,12 @@ export function decodeKeyValue(payload: Payload): KeyValue {
   };
 }
 
-/** The payload with its value field left out (`keys_only`): a copy, or the payload itself if it has no value. */
+/** The payload with its value field left out (`keys_only`). It is copied only if a lease follows the value. */
 export function withoutValue(payload: Payload): Payload {
   const { from, to } = valueField(payload);
   if (from === to) return payload;
   const { bytes, start, end } = payload;
+  if (to === end) return { bytes, start, end: from };
   const copy = Buffer.allocUnsafe(from - start + (end - to));
   bytes.copy(copy, 0, start, from);
   bytes.copy(copy, from - start, to, end);

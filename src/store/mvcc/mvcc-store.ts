@@ -1,6 +1,6 @@
 import { assert, BackgroundSlicer, type Clock, SerialQueue, Slicer } from "../../platform/base/index.ts";
 import { type Backend, isDamage, type Segment } from "../backend/index.ts";
-import { readChanges } from "./changes.ts";
+import { lookUpChanges, readChanges } from "./changes.ts";
 import { type CompactionJob, CompactionQueue, removeSuperseded } from "./compaction.ts";
 import { StoreCursor } from "./cursor.ts";
 import { CompactedError, FutureRevisionError } from "./errors.ts";
@@ -16,6 +16,7 @@ import { encodeEtcdRevision } from "./revision.ts";
 import type {
   ChangesFound,
   ChangesLimits,
+  ChangesQuery,
   CompactionResult,
   Cursor,
   FoundRange,
@@ -199,6 +200,10 @@ class MvccStore implements Store {
 
   changesFrom(revision: number, limits: ChangesLimits): ChangesFound | Missing {
     return readChanges(this, revision, limits);
+  }
+
+  changesOf(query: ChangesQuery, limits: ChangesLimits): ChangesFound | Missing | undefined {
+    return lookUpChanges(this, query, limits);
   }
 
   cursor(query: RangeQuery): Cursor {

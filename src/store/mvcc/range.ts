@@ -6,7 +6,7 @@ import { entryOf, type KeyIndex } from "./key-index.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { findRecord, type Page, type PageRef } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
-import type { FoundRange, Payload, RangeQuery, RangeStep } from "./store-contract.ts";
+import { continueAt, type FoundRange, type Payload, type RangeQuery, type RangeStep } from "./store-contract.ts";
 
 /** The state that a read sees. */
 export interface View {
@@ -144,10 +144,10 @@ function readOne(view: View, key: string, { revision, limit, into }: Walk): numb
 function walk(view: View, query: RangeQuery, { revision, limit, into }: Walk): number {
   const { index } = view;
   const { table } = index;
-  let from = query.key;
+  let rest = query;
   let gathered = 0;
   if (limit > 0) {
-    const keys = index.walk(query.key, query.end, revision);
+    const keys = index.walk(query, revision);
     for (; !keys.isAtEnd && gathered < limit; keys.step()) {
       const id = entryOf(keys.number);
       if (!isAliveAt(table, id, revision)) continue;
@@ -155,10 +155,10 @@ function walk(view: View, query: RangeQuery, { revision, limit, into }: Walk): n
       gathered++;
     }
     if (keys.isAtEnd) return gathered;
-    from = keys.key;
+    rest = continueAt(query, keys.key);
   }
   const isAlive = (number: number): boolean => isAliveAt(table, entryOf(number), revision);
-  return gathered + index.countAlive(from, query.end, { revision, isAlive });
+  return gathered + index.countAlive(rest.key, rest.end, { revision, isAlive });
 }
 
 /** Maximum number of pages that a step requests. */
@@ -173,11 +173,11 @@ export interface StepBounds {
   readonly entriesMax: number;
 }
 
-/** The key-values from `query.key` on. None are returned while pages are missing. */
+/** The first key-values of the range. None are returned while pages are missing. */
 export function readStep(view: View, query: RangeQuery, bounds: StepBounds): RangeStep | MissingPages {
   const { index } = view;
   const collector = new PayloadCollector();
-  const keys = index.walk(query.key, query.end, query.revision);
+  const keys = index.walk(query, query.revision);
   for (let examined = 0; !keys.isAtEnd; keys.step()) {
     const isFull =
       collector.payloads.length + collector.missing.size >= bounds.recordsMax ||

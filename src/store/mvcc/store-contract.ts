@@ -33,6 +33,8 @@ export interface RangeQuery {
   /** The maximum number of payloads to return. Zero or less means no limit. It does not affect `count`. */
   readonly limit: number;
   readonly countOnly: boolean;
+  /** Reads from the highest key down. @default false */
+  readonly isDescending?: boolean;
 }
 
 /** The result of a read that needs pages that are not in memory. Pass them to `Store.load` and repeat the read. */
@@ -51,7 +53,7 @@ export interface FoundRange {
   readonly revision: number;
   /** Number of keys alive in the range at the requested revision, whatever the limit. */
   readonly count: number;
-  /** The key-values in key order, up to the query's limit. The list is empty with `countOnly`. */
+  /** The key-values in the query's order, up to its limit. The list is empty with `countOnly`. */
   readonly payloads: readonly Payload[];
 }
 
@@ -65,6 +67,13 @@ export interface Change {
   readonly isCreate: boolean;
   /** For a delete, the KeyValue has only the key. The watch event adds `main` as its mod_revision. */
   readonly payload: Payload;
+}
+
+export interface ChangesQuery extends KeyBounds {
+  /** The first revision to return. */
+  readonly from: number;
+  /** The number of keys that may be examined. Those next to a changed key count too. */
+  readonly keysMax: number;
 }
 
 export interface ChangesLimits {
@@ -158,7 +167,7 @@ export interface WriteResult {
 export interface Cursor {
   readonly revision: number;
   /**
-   * Up to `recordsMax` further payloads in key order, [] at the end. Stops after the payload that reaches `bytesMax`
+   * Up to `recordsMax` further payloads in the query's order, [] at the end. Stops after the payload that reaches `bytesMax`
    * bytes, and reads at most that many bytes of pages at a time, plus one page.
    */
   next(recordsMax: number, bytesMax?: number): Promise<readonly Payload[]>;
@@ -178,6 +187,12 @@ export interface Moment {
 }
 
 export type KeyBounds = Pick<RangeQuery, "key" | "end">;
+export type OrderedBounds = Pick<RangeQuery, "key" | "end" | "isDescending">;
+
+/** The part of a range that remains after a step. */
+export function continueAt<Range extends OrderedBounds>(range: Range, nextKey: Key): Range {
+  return range.isDescending ? { ...range, end: `${nextKey}\0` } : { ...range, key: nextKey };
+}
 
 /** Some changes of a revision, by their sub revisions, both ends included. */
 export interface SubRange {
@@ -209,7 +224,7 @@ export interface HeldHistory {
   count(query: RangeQuery): number;
   /** One step of a range. With `sizesOnly`, no page is needed, and only the lengths of the payloads are valid. */
   range(
-    range: KeyBounds & Moment,
+    range: OrderedBounds & Moment,
     bounds: { readonly recordsMax: number; readonly sizesOnly: boolean },
   ): RangeStep | Missing;
   /** Reads the first few of `keys`, and at least one. The result has undefined for a key that is not alive. */
@@ -287,6 +302,11 @@ export interface Store {
   at(key: Key, revision: number): Payload | undefined | Missing;
   /** All changes with main >= revision. @throws {CompactedError} if revision < compact revision. */
   changesFrom(revision: number, limits: ChangesLimits): ChangesFound | Missing;
+  /**
+   * Like `changesFrom` for a range of keys, whose changes it finds in the index. It reads no other page.
+   * @returns undefined if more than `keysMax` keys would have to be examined
+   */
+  changesOf(query: ChangesQuery, limits: ChangesLimits): ChangesFound | Missing | undefined;
   /** @throws {CompactedError | FutureRevisionError} */
   cursor(query: RangeQuery): Cursor;
   /** Keeps everything that reads at this revision or a later one need. The caller must release it. */

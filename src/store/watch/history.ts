@@ -1,7 +1,15 @@
-import type { Missing, PageRef, Store } from "../mvcc/index.ts";
+import type { ChangesFound, Missing, PageRef, Store } from "../mvcc/index.ts";
 import { WatchEvent } from "./event.ts";
-import { catchUpBytesMax, catchUpRevisionsMax, sharedEventBytesMax, wholeRevisionBytesMax } from "./limits.ts";
-import type { WatchGroup } from "./watcher.ts";
+import {
+  catchUpBytesMax,
+  catchUpRevisionsMax,
+  lookupKeysMax,
+  lookupKeysPerScan,
+  scannedShareMin,
+  sharedEventBytesMax,
+  wholeRevisionBytesMax,
+} from "./limits.ts";
+import type { CatchUpPlan, WatchGroup, WatchRange } from "./watcher.ts";
 
 /** The events that a group missed from some revision on. */
 interface MissedEvents {
@@ -10,6 +18,21 @@ interface MissedEvents {
   readonly fields: readonly Buffer[];
   /** All events of lower revisions have been returned. */
   readonly next: number;
+  readonly plan: CatchUpPlan;
+}
+
+interface Selection extends Pick<MissedEvents, "fields" | "next"> {
+  readonly kind: "selected";
+  /** The estimated share of the group's range in all changes of these revisions. */
+  readonly share: number;
+}
+
+interface Step {
+  /** The first revision to read, which must be neither compacted nor in the future. */
+  readonly from: number;
+  readonly plan: CatchUpPlan;
+  /** See `LaggingQueue`. */
+  readonly round: number;
 }
 
 /** The next revision with events for the group is too large to build whole. */
@@ -32,15 +55,22 @@ const changesLimits = {
   revisionBytesMax: wholeRevisionBytesMax,
 };
 
+/** A new watcher usually resumes a range with few of the events. */
+export const lookUpFirst: CatchUpPlan = { keysMax: lookupKeysMax, waitedRevisions: 0 };
+
 /**
- * The history as read by unsynced watchers. Many of them tend to need the same part of it, one after the other, so the
- * last slice and the last selection from it are cached, with the events already encoded.
+ * The history as read by unsynced watchers. A step either looks up the changes of the watcher's keys in the index, or
+ * scans all changes. Many watchers tend to need the same events, one after the other, so the last slice of each kind
+ * and the last selection are cached, with the events already encoded.
  */
 export class WatchHistory {
   readonly #store: Store;
-  #slice: HistorySlice | undefined;
-  #last: { group: WatchGroup; from: number; missed: MissedEvents } | undefined;
-  /** The last revision that was too large for a slice. */
+  #lookedUp: (HistorySlice & { readonly range: WatchRange }) | undefined;
+  #scanned: HistorySlice | undefined;
+  /** The last round in which a watcher has read from `#scanned`. */
+  #scanRound = -1;
+  #last: { group: WatchGroup; from: number; selection: Selection } | undefined;
+  /** The last revision that was too large for a scan. */
   #large: LargeAhead | undefined;
 
   constructor(store: Store) {
@@ -49,43 +79,75 @@ export class WatchHistory {
 
   /** Drops the cached events. The hub calls this when no watcher is left in the catch-up queue. */
   release(): void {
-    this.#slice = undefined;
+    this.#lookedUp = undefined;
+    this.#scanned = undefined;
     this.#last = undefined;
   }
 
-  /** Returns the group's next events from revision `from`, which must be neither compacted nor in the future. */
-  missedBy(group: WatchGroup, from: number): MissedEvents | LargeAhead | Missing {
-    if (this.#last?.group === group && this.#last.from === from) return this.#last.missed;
-    if (this.#large?.revision === from) return this.#large;
-    const slice = this.#sliceAt(from);
+  /** Returns the group's next events. */
+  missedBy(group: WatchGroup, step: Step): MissedEvents | LargeAhead | Missing {
+    const { from, plan } = step;
+    if (this.#last?.group === group && this.#last.from === from) return toMissed(this.#last.selection, plan);
+    const slice = this.#lookUp(group.range, step) ?? this.#waitForScan(step) ?? this.#scan(step);
     if ("kind" in slice) return slice;
-    const missed = this.#select(slice, group, from);
+    const selection = this.#select(slice, group, from);
     // An oversized slice is kept while pages are missing, so that the retry reuses the events already encoded.
-    if (missed.kind !== "missing" && slice.encodedBytes > sharedEventBytesMax) this.#slice = undefined;
-    if (missed.kind === "missed") this.#last = { group, from, missed };
-    return missed;
+    if (selection.kind !== "missing" && slice.encodedBytes > sharedEventBytesMax) this.release();
+    if (selection.kind !== "selected") return selection;
+    this.#last = { group, from, selection };
+    return toMissed(selection, plan);
   }
 
-  #sliceAt(from: number): HistorySlice | LargeAhead | Missing {
-    const kept = this.#slice;
-    if (kept !== undefined && kept.from <= from && from < kept.next) return kept;
-    const read = this.#store.changesFrom(from, changesLimits);
-    if (read.kind === "missing") return read;
-    if (read.changes.length === 0 && read.next <= this.#store.currentRevision) {
-      this.#large = { kind: "large", revision: read.next };
-      return this.#large;
+  #lookUp(range: WatchRange, { from, plan: { keysMax } }: Step): HistorySlice | LargeAhead | Missing | undefined {
+    const kept = this.#lookedUp;
+    if (kept?.range === range && covers(kept, from)) return kept;
+    if (keysMax === 0) return undefined;
+    const read = this.#store.changesOf({ key: range.key, end: range.end, from, keysMax }, changesLimits);
+    const slice = read && this.#toSlice(read, from);
+    if (slice === undefined || "kind" in slice) return slice;
+    this.#lookedUp = { ...slice, range };
+    return this.#lookedUp;
+  }
+
+  /**
+   * Skips the step if another watcher's scan is about to arrive, so that both can share it from there. In total, a
+   * watcher waits for fewer revisions than it has left to read, so those near the current revision hardly wait.
+   */
+  #waitForScan({ from, plan, round }: Step): MissedEvents | undefined {
+    const scan = this.#scanned;
+    if (scan === undefined || this.#scanRound !== round || from < scan.next) return undefined;
+    if (plan.waitedRevisions + from - scan.from > this.#store.currentRevision - from) return undefined;
+    const waitedRevisions = plan.waitedRevisions + scan.next - scan.from;
+    return { kind: "missed", fields: [], next: from, plan: { keysMax: 0, waitedRevisions } };
+  }
+
+  #scan({ from, round }: Step): HistorySlice | LargeAhead | Missing {
+    if (this.#large?.revision === from) return this.#large;
+    if (this.#scanned === undefined || !covers(this.#scanned, from)) {
+      const slice = this.#toSlice(this.#store.changesFrom(from, changesLimits), from);
+      if ("kind" in slice) {
+        if (slice.kind === "large") this.#large = slice;
+        return slice;
+      }
+      this.#scanned = slice;
     }
-    const events = read.changes.map((change) => new WatchEvent(change));
+    this.#scanRound = round;
+    return this.#scanned;
+  }
+
+  #toSlice(read: ChangesFound | Missing, from: number): HistorySlice | LargeAhead | Missing {
+    if (read.kind === "missing") return read;
+    const { changes, next } = read;
+    if (changes.length === 0 && next <= this.#store.currentRevision) return { kind: "large", revision: next };
     this.#last = undefined;
-    this.#slice = { from, next: read.next, events, encodedBytes: 0 };
-    return this.#slice;
+    return { from, next, events: changes.map((change) => new WatchEvent(change)), encodedBytes: 0 };
   }
 
   /**
    * Selects the group's events from the slice. It stops before the first revision that needs a previous key-value that
    * is not in memory. If no events precede that revision, it returns the pages to load.
    */
-  #select(slice: HistorySlice, group: WatchGroup, from: number): MissedEvents | LargeAhead | Missing {
+  #select(slice: HistorySlice, group: WatchGroup, from: number): Selection | LargeAhead | Missing {
     const { prevKv } = group.options;
     const fields: Buffer[] = [];
     const pages = new Set<PageRef>();
@@ -94,9 +156,14 @@ export class WatchHistory {
     let current = { revision: 0, bytes: 0, fields: 0 };
     let firstMissing: typeof current | undefined;
     let next = slice.next;
+    let [seen, inRange] = [0, 0];
     for (const event of slice.events) {
       const { main } = event.change;
-      if (main < from || !group.wants(event.change)) continue;
+      if (main < from) continue;
+      seen++;
+      if (!group.range.holds(event.change.key)) continue;
+      inRange++;
+      if (!group.wantsKind(event.change)) continue;
       if (main !== current.revision) {
         if (prevKv && bytes >= catchUpBytesMax) {
           next = main;
@@ -122,8 +189,20 @@ export class WatchHistory {
       bytes += field.length;
       if (prevKv) slice.encodedBytes += field.length;
     }
-    if (firstMissing === undefined) return { kind: "missed", fields, next };
+    // A lookup does not see the changes of other keys, but each revision has at least one change.
+    const share = inRange / Math.max(seen, next - from);
+    if (firstMissing === undefined) return { kind: "selected", fields, next, share };
     if (firstMissing.fields === 0) return { kind: "missing", pages: [...pages] };
-    return { kind: "missed", fields: fields.slice(0, firstMissing.fields), next: firstMissing.revision };
+    return { kind: "selected", fields: fields.slice(0, firstMissing.fields), next: firstMissing.revision, share };
   }
+}
+
+function covers(slice: HistorySlice, revision: number): boolean {
+  return slice.from <= revision && revision < slice.next;
+}
+
+/** Plans the next step. One lookup would replace 1 / share steps of a scan. */
+function toMissed({ fields, next, share }: Selection, { waitedRevisions }: CatchUpPlan): MissedEvents {
+  const keysMax = share >= scannedShareMin ? 0 : Math.min(lookupKeysMax, Math.floor(lookupKeysPerScan / share));
+  return { kind: "missed", fields, next, plan: { keysMax, waitedRevisions } };
 }

@@ -108,8 +108,8 @@ test("watchers read the history round-robin, a thousand revisions at a time", as
   const world = await createWatchFixture();
   const client = world.client();
   for (let n = 0; n < 2_500; n++) world.put("a", "1");
-  client.create({ key: "a", startRevision: 1n });
   client.create({ key: "", rangeEnd: "\0", startRevision: 1n });
+  client.create({ key: "a", startRevision: 1n });
   client.take();
   await world.settle();
   const sizes = client.take().map(({ watchId, events }) => `${watchId}: ${events.length}`);

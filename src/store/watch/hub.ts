@@ -1,12 +1,12 @@
 import { assert } from "../../platform/base/index.ts";
 import type { Change, ChangedSpan, Missing, Store, WriteResult } from "../mvcc/index.ts";
 import { WatchEvent } from "./event.ts";
-import { WatchHistory } from "./history.ts";
+import { lookUpFirst, WatchHistory } from "./history.ts";
 import { LargeRevision } from "./large-revision.ts";
 import { fragmentOverheadBytes, syncNotifyWatchersMax, watchersPerStep, wholeRevisionBytesMax } from "./limits.ts";
 import { eventsResponse, fragmentedResponses, ResponseHeaders, type WatchIdentity } from "./response.ts";
 import { type WatchHost, type WatchSink, WatchStream } from "./stream.ts";
-import type { Watcher, WatchGroup, WatchOptions, WatchRange } from "./watcher.ts";
+import type { CatchUpPlan, Watcher, WatchGroup, WatchRange } from "./watcher.ts";
 import { WatcherRegistry } from "./watcher-registry.ts";
 
 interface WatchHubOptions {
@@ -121,7 +121,7 @@ export class WatchHub {
     const { state } = watcher;
     if (state.kind !== "created") return;
     if (state.fromRevision > this.#revision) this.#registry.sync(watcher, state.fromRevision);
-    else this.#registry.lag(watcher, state.fromRevision);
+    else this.#registry.lag(watcher, state.fromRevision, lookUpFirst);
   }
 
   /**
@@ -142,7 +142,7 @@ export class WatchHub {
       for (const group of [...range.groups]) {
         const { size } = group.synced;
         if (size === 0) continue;
-        const fields = this.#fieldsFor(group.options, range.pending);
+        const fields = this.#fieldsFor(group, range.pending);
         if (fields?.length === 0) continue;
         notified += size;
         if (notified > this.#syncNotifyWatchersMax) this.#registry.lagGroup(group, revision);
@@ -182,13 +182,13 @@ export class WatchHub {
   }
 
   /** Encodes a group's events. Returns undefined if they are too large or a previous key-value is not in memory. */
-  #fieldsFor(options: WatchOptions, events: readonly WatchEvent[]): readonly Buffer[] | undefined {
+  #fieldsFor(group: WatchGroup, events: readonly WatchEvent[]): readonly Buffer[] | undefined {
     const fields: Buffer[] = [];
     let bytes = 0;
     for (const event of events) {
-      if (!(event.change.kind === "put" ? options.puts : options.deletes)) continue;
+      if (!group.wantsKind(event.change)) continue;
       if (bytes > wholeRevisionBytesMax) return undefined;
-      const field = options.prevKv ? event.fieldWithPrevious(this.#store) : event.field();
+      const field = group.options.prevKv ? event.fieldWithPrevious(this.#store) : event.field();
       if ("kind" in field) return undefined;
       fields.push(field);
       bytes += field.length;
@@ -222,13 +222,13 @@ export class WatchHub {
     }
     const { state } = watcher;
     assert(state.kind === "catching-up", "only lagging watchers are queued");
-    const missing = this.#step(watcher, state.nextRevision);
+    const missing = this.#step(watcher, state);
     if (missing !== undefined) return missing;
     this.#registry.lagging.shift();
     return { kind: "more" };
   }
 
-  #step(watcher: Watcher, nextRevision: number): Missing | undefined {
+  #step(watcher: Watcher, { nextRevision, plan }: { nextRevision: number; plan: CatchUpPlan }): Missing | undefined {
     const { stream, group } = watcher;
     const { compactRevision } = this.#store;
     if (stream.isFull) {
@@ -239,7 +239,7 @@ export class WatchHub {
       stream.cancelCompacted(watcher, compactRevision);
       stream.sendPendingProgress();
     } else {
-      const missed = this.#history.missedBy(group, nextRevision);
+      const missed = this.#history.missedBy(group, { from: nextRevision, plan, round: this.#registry.lagging.round });
       if (missed.kind === "missing") return missed;
       if (missed.kind !== "large" && !stream.admits(missed.fields)) {
         stream.parked.add(watcher);
@@ -250,7 +250,7 @@ export class WatchHub {
       if (watcher.state.kind === "cancelled") return undefined;
       const next = missed.kind === "large" ? missed.revision + 1 : missed.next;
       if (next > this.#revision) this.#caughtUp(watcher, next);
-      else this.#registry.lag(watcher, next);
+      else this.#registry.lag(watcher, next, missed.kind === "large" ? plan : missed.plan);
     }
     return undefined;
   }

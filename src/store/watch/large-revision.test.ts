@@ -71,16 +71,26 @@ for (const [name, cacheBytes] of Object.entries(caches)) {
 test("each watcher of a large transaction gets exactly the changes of its range", async () => {
   const fixture = await filled(caches.cold);
   const startRevision = BigInt(fixture.store.currentRevision + 1);
-  fixture.txn(Object.fromEntries(keys.toReversed().map((key) => [key, "n".repeat(valueBytes)])));
+  const watchAll = () =>
+    [{ key: "k10", rangeEnd: "k13" }, { key: "k59" }, { key: "x" }].map((range) => {
+      const client = fixture.client();
+      client.create({ ...range, startRevision });
+      return () => client.responses.slice(1).map(({ events }) => events.map(({ kv }) => kv!.key).join());
+    });
+  const earlier = watchAll();
+  fixture.txn(Object.fromEntries(keys.toReversed().map((key) => [key, "n".repeat(2 * valueBytes)])));
   fixture.txn({ k10: "later", k11: undefined });
-  const found = [];
-  for (const range of [{ key: "k10", rangeEnd: "k13" }, { key: "k59" }, { key: "x" }]) {
-    const client = fixture.client();
-    client.create({ ...range, startRevision });
-    await fixture.settle();
-    found.push(client.responses.slice(1).map(({ events }) => events.map(({ kv }) => kv!.key).join()));
-  }
-  assert.deepEqual(found, [["k12,k11,k10", "k10,k11"], ["k59"], []]);
+  await fixture.settle();
+  const later = watchAll();
+  await fixture.settle();
+  assert.deepEqual(
+    earlier.map((read) => read()),
+    [["k12,k11,k10", "k10,k11"], ["k59"], []],
+  );
+  assert.deepEqual(
+    later.map((read) => read().join()),
+    ["k12,k11,k10,k10,k11", "k59", ""],
+  );
 });
 
 /** A watcher that the hub has begun to send a large delete to. */

@@ -9,6 +9,18 @@ export const catchUpRevisionsMax = 1_000;
  */
 export const catchUpBytesMax = 1024 * 1024;
 
+/** One step examines at most this many keys in the index, which takes up to 3 ms. A wider range needs a scan. */
+export const lookupKeysMax = 16_384;
+
+/** A range that has at least this share of all changes is cheaper to scan, and the scan can be shared. */
+export const scannedShareMin: number = 1 / 8;
+
+/** Examining this many keys in the index costs less than a step of a scan. */
+export const lookupKeysPerScan = 128;
+
+/** Lagging watchers that are sorted together, in about a millisecond. */
+export const watchersPerRound = 2_048;
+
 /** A revision with further events after this many bytes is streamed at the client's pace (see `LargeRevision`). */
 export const wholeRevisionBytesMax: number = 2 * 1024 * 1024;
 

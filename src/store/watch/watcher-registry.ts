@@ -2,7 +2,7 @@ import type { Key, RangeEnd } from "../mvcc/index.ts";
 import { LaggingQueue } from "./lagging-queue.ts";
 import { watchersPerStep } from "./limits.ts";
 import { WatchRanges } from "./ranges.ts";
-import type { Watcher, WatcherStream, WatchGroup, WatchOptions } from "./watcher.ts";
+import type { CatchUpPlan, Watcher, WatcherStream, WatchGroup, WatchOptions } from "./watcher.ts";
 
 /**
  * Synced watchers of a group that have fallen behind together. Their states change in `WatcherRegistry.requeueBatch`.
@@ -11,6 +11,9 @@ interface UnsyncedBatch {
   readonly watchers: Iterator<Watcher>;
   readonly nextRevision: number;
 }
+
+/** Synced watchers tend to fall behind together, and a scan encodes each event once for all of them. */
+const scanFirst: CatchUpPlan = { keysMax: 0, waitedRevisions: 0 };
 
 /** The registry of all watchers and their states; every change of state is made here. */
 export class WatcherRegistry {
@@ -67,9 +70,9 @@ export class WatcherRegistry {
    * The watcher reads the history from `nextRevision` on, when it reaches the front of the queue and its client accepts
    * events.
    */
-  lag(watcher: Watcher, nextRevision: number): void {
+  lag(watcher: Watcher, nextRevision: number, plan: CatchUpPlan = scanFirst): void {
     this.#unsync(watcher);
-    watcher.state = { kind: "catching-up", nextRevision };
+    watcher.state = { kind: "catching-up", nextRevision, plan };
     if (watcher.stream.isFull) watcher.stream.parked.add(watcher);
     else this.#queue(watcher);
   }

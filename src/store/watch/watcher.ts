@@ -25,9 +25,12 @@ export class WatchGroup {
     this.options = options;
   }
 
-  wants({ kind, key }: Change): boolean {
-    const { puts, deletes } = this.options;
-    return (kind === "put" ? puts : deletes) && this.range.holds(key);
+  wants(change: Change): boolean {
+    return this.wantsKind(change) && this.range.holds(change.key);
+  }
+
+  wantsKind({ kind }: Change): boolean {
+    return kind === "put" ? this.options.puts : this.options.deletes;
   }
 }
 
@@ -69,6 +72,14 @@ export class WatchRange implements Interval {
   }
 }
 
+/** How the next step of an unsynced watcher reads the history. This changes its cost, but not its events. */
+export interface CatchUpPlan {
+  /** The step uses the index if that examines at most this many keys. Otherwise it scans. */
+  readonly keysMax: number;
+  /** The revisions that others have scanned while this watcher has waited to join them. */
+  readonly waitedRevisions: number;
+}
+
 /** Only the registry moves a watcher from one state to another. */
 export type WatcherState =
   /** No events may be sent before the created response. */
@@ -76,7 +87,7 @@ export type WatcherState =
   /** In its group's `synced`: gets events as they are made, from this revision on. */
   | { readonly kind: "synced"; readonly fromRevision: number }
   /** Reads the history from `nextRevision` on; all events below it have been sent. */
-  | { readonly kind: "catching-up"; readonly nextRevision: number }
+  | { readonly kind: "catching-up"; readonly nextRevision: number; readonly plan: CatchUpPlan }
   /** Removed, but possibly still in a queue. */
   | { readonly kind: "cancelled" };
 

@@ -44,6 +44,7 @@ import { waitsForStalledSnapshot } from "./waits-for-stalled-snapshot.ts";
 import { watchDropsWhenFull } from "./watch-drops-when-full.ts";
 import { watchGap } from "./watch-gap.ts";
 import { watchGapBySnapshot } from "./watch-gap-by-snapshot.ts";
+import { watchLookupMutants } from "./watch-lookups.ts";
 
 /** Mutants that the simulation must find. */
 export const allMutants: readonly Mutant[] = [
@@ -93,4 +94,5 @@ export const allMutants: readonly Mutant[] = [
   ...proxyMutants,
   ...oneRoundTripMutants,
   ...lockMutants,
+  ...watchLookupMutants,
 ];

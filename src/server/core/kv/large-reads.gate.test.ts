@@ -57,10 +57,12 @@ async function readAll({ payloads, stored }: RangeResult, largeReads: LargeReads
   return found;
 }
 
+/** A descending range is read in ascending order and reversed, so that the result does not depend on that walk. */
 function readAtOnce(store: Store, request: etcdserverpb.RangeRequest): RangeResult {
-  const found = store.range(rangeQuery(request));
+  const { isDescending, ...query } = rangeQuery(request);
+  const found = store.range(isDescending ? { ...query, limit: 0 } : query);
   assert.ok(found.kind === "found");
-  return shapeRange(request, found);
+  return shapeRange(request, isDescending ? { ...found, payloads: found.payloads.toReversed() } : found);
 }
 
 test("a range has the same result at once, in steps and from the store, with any cache", async () => {
@@ -187,7 +189,9 @@ test("concurrent lists read a limited number of key-values in each iteration of 
 test("an applied transaction whose deferred reads fail says that it was applied", async () => {
   const state = await filled(64 << 20);
   const success = [
-    RequestOp.create({ requestRange: RangeRequest.create({ ...all, sortOrder: SortOrder.DESCEND }) }),
+    RequestOp.create({
+      requestRange: RangeRequest.create({ ...all, sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD }),
+    }),
     RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create(all) }),
   ];
   const request = InternalRaftRequest.create({ txn: TxnRequest.create({ success }) });
