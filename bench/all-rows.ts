@@ -1,4 +1,5 @@
 import { rows as adverseRows } from "./cluster/adverse.ts";
+import { rows as resumedWatchRows } from "./cluster/resumed-watches.ts";
 import { clusterRows } from "./cluster/rows.ts";
 import { everydayRows } from "./everyday/rows.ts";
 import { rows as lightLoadRows } from "./fleet/light-load.ts";
@@ -25,6 +26,7 @@ export const allRows: readonly Row[] = [
   proxyRows,
   fleetRows,
   clusterRows,
+  resumedWatchRows,
   lightLoadRows,
   adverseRows,
 ].flat();

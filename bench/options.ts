@@ -6,6 +6,8 @@ const { values, tokens } = parseArgs({
     json: { type: "string" },
     /** Measures the published rows, and puts the results into docs/benchmarks.md and the README. */
     write: { type: "boolean", default: false },
+    /** Runs the sweep of the API instead of the rows. */
+    sweep: { type: "boolean", default: false },
     /** Only rows with one of these texts in their names. */
     only: { type: "string", multiple: true, default: [""] },
     /** By default three, and one for rows that take long. */
@@ -27,9 +29,12 @@ const { values, tokens } = parseArgs({
   },
 });
 
-const other = tokens.find((token) => token.kind === "option" && !["write", "json", "rounds"].includes(token.name));
-if (values.write && other?.kind === "option") {
-  console.error(`--write always measures the same rows in the same way; run it without ${other.rawName}`);
+/** The options that these two allow beside them. */
+const allowedWith = { write: ["json", "rounds"], sweep: ["only", "alone", "scale"] };
+for (const mode of ["write", "sweep"] as const) {
+  const other = tokens.find((token) => token.kind === "option" && ![mode, ...allowedWith[mode]].includes(token.name));
+  if (!values[mode] || other?.kind !== "option") continue;
+  console.error(`Cannot use ${other.rawName} with --${mode}; expected only --${allowedWith[mode].join(", --")}`);
   process.exit(2);
 }
 

@@ -21,6 +21,12 @@ import { noUsage, processUsage, type Usage } from "./usage.ts";
 const { WatchCreateRequest, WatchRequest } = etcdserverpb;
 const startWithinMs = 30_000;
 
+interface ProxyOptions {
+  readonly servers: readonly Server[];
+  readonly launcher?: readonly string[];
+  readonly program?: string;
+}
+
 /** A proxy process. */
 export class ProxyProcess {
   readonly kind: ServerKind;
@@ -37,7 +43,7 @@ export class ProxyProcess {
 
   static async start(
     kind: ServerKind,
-    { servers, launcher = [] }: { readonly servers: readonly Server[]; readonly launcher?: readonly string[] },
+    { servers, launcher = [], program = programOf(kind) }: ProxyOptions,
   ): Promise<ProxyProcess> {
     const port = await reservePort();
     const dir = mkdtempSync(join(tmpdir(), `etcd-bench-proxy-${kind}-`));
@@ -59,8 +65,8 @@ export class ProxyProcess {
             `--listen-addr=127.0.0.1:${port}`,
             `--advertise-client-url=127.0.0.1:${port}`,
           ];
-    const [program, ...args] = [...launcher, programOf(kind), ...flags];
-    const child = spawn(program!, args, { stdio: "ignore" });
+    const [command, ...args] = [...launcher, program, ...flags];
+    const child = spawn(command!, args, { stdio: "ignore" });
     const proxy = new ProxyProcess(kind, port, { child, dir });
     const deadlineMs = performance.now() + startWithinMs;
     while (!(await isServing(port))) {
@@ -73,8 +79,12 @@ export class ProxyProcess {
     return proxy;
   }
 
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
   usage(): Usage {
-    return this.#isRunning ? processUsage(this.#child.pid!) : noUsage;
+    return this.#isRunning ? processUsage(this.pid) : noUsage;
   }
 
   get #isRunning(): boolean {

@@ -97,6 +97,6 @@ function quantiles({ p50Ms, p99Ms }: Measured): string {
   return `${p50Ms.toFixed(2)} / ${p99Ms.toFixed(2)}`;
 }
 
-function tableLine(cells: readonly string[]): string {
+export function tableLine(cells: readonly string[]): string {
   return `| ${cells.map((cell) => cell.trim()).join(" | ")} |`;
 }

@@ -12,6 +12,7 @@ import { writeResults } from "./publish/write.ts";
 import { formatRow, type Outcome, ratioOf, tableHead } from "./report.ts";
 import type { Row } from "./row.ts";
 import { type ServerKind, upstreamVersion } from "./servers.ts";
+import { runSweep } from "./sweep/run.ts";
 
 const roundsDefault = 3;
 
@@ -49,6 +50,10 @@ function isChosen({ name, isLeftOut }: Row): boolean {
   return !isLeftOut && options.only.some((text) => name.includes(text));
 }
 
+if (options.sweep) {
+  console.log(describeConditions());
+  process.exit((await runSweep()) ? 0 : 2);
+}
 const chosen = allRows.filter(isChosen);
 if (chosen.length === 0) {
   const names = allRows.map(({ name }) => name).join("\n");

@@ -27,6 +27,8 @@ const startTimeoutMs = 600_000;
 export interface ClusterOptions {
   readonly members: number;
   readonly flags: readonly string[];
+  /** @default the program of their kind */
+  readonly program?: string;
   /** They serve clients over TLS too, at `securePort`; `flags` name the files. @default false */
   readonly hasTls?: boolean;
   /** They use TLS between them; `flags` name the files. @default false */
@@ -60,7 +62,7 @@ export class Server {
   readonly #dir: string;
   #clusterFlags: readonly string[] = [];
   #hasTls = false;
-  #launcher: readonly string[] = [];
+  #command: readonly string[] = [];
   #started: (pid: number) => void = () => undefined;
   #child: ChildProcess | undefined;
 
@@ -96,6 +98,7 @@ export class Server {
     {
       members,
       flags,
+      program = programOf(kind),
       hasTls = false,
       hasPeerTls = false,
       dataParent = tmpdir(),
@@ -104,7 +107,6 @@ export class Server {
       started,
     }: ClusterOptions,
   ): Promise<Server[]> {
-    const program = programOf(kind);
     if (!existsSync(program)) throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
     const servers: Server[] = [];
     for (let n = 0; n < members; n++) {
@@ -116,7 +118,7 @@ export class Server {
     for (const [n, server] of servers.entries()) {
       server.#clusterFlags = [`--initial-cluster=${cluster}`, ...flags];
       server.#hasTls = hasTls;
-      server.#launcher = launcher(n);
+      server.#command = [...launcher(n), program];
       if (started !== undefined) server.#started = (pid) => started(pid, n);
     }
     return servers;
@@ -129,7 +131,7 @@ export class Server {
   async run(flags: readonly string[] = []): Promise<number> {
     const client = `http://127.0.0.1:${this.port}`;
     const startedMs = performance.now();
-    const [program, ...args] = [...this.#launcher, programOf(this.kind)];
+    const [program, ...args] = this.#command;
     this.#child = spawn(
       program!,
       [

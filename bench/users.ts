@@ -47,11 +47,13 @@ async function addUsers(client: LightClient): Promise<void> {
   await client.unary(Auth.RoleGrantPermission, request);
 }
 
-export async function enableAuth({ port }: Server): Promise<void> {
+/** Returns a token for each user. */
+export async function enableAuth({ port }: Server): Promise<{ writer: string; root: string }> {
   const client = new LightClient({ endpoints: [`127.0.0.1:${port}`] });
   try {
     await addUsers(client);
     await client.unary(Auth.AuthEnable, AuthEnableRequest.create());
+    return { writer: await authenticate(client, writer), root: await authenticate(client, root) };
   } finally {
     client.close();
   }

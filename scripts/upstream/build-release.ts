@@ -17,6 +17,9 @@ export const lastFormat2Commit = "eaf18094";
 /** Release 1.1.0, the first one with data format 3. */
 export const firstFormat3Commit = "8129790e";
 
+/** Release 1.3.0, with which the benchmark compares. */
+export const previousReleaseCommit = "288deb66";
+
 /** Oldest first. `minor` is that of the etcd version which the release reports. */
 export const releases = [
   { commit: "64ca7fa", minor: 5 },
