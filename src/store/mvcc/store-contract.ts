@@ -167,7 +167,7 @@ export interface WriteResult {
 export interface Cursor {
   readonly revision: number;
   /**
-   * Up to `recordsMax` further payloads in the query's order, [] at the end. Stops after the payload that reaches `bytesMax`
+   * Up to `recordsMax` further payloads in order, [] at the end. Stops after the payload that reaches `bytesMax`
    * bytes, and reads at most that many bytes of pages at a time, plus one page.
    */
   next(recordsMax: number, bytesMax?: number): Promise<readonly Payload[]>;
