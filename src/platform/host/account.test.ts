@@ -3,7 +3,8 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { findAccessError, findAccount, hasPermission } from "./account.ts";
+import { findAccessError } from "./access.ts";
+import { findAccount, hasPermission } from "./account.ts";
 
 const root = { name: "root", uid: 0, gids: [0] };
 

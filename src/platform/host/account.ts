@@ -1,8 +1,6 @@
 // The account that a member runs as, and its file permissions. The check itself may run as root, with more privileges.
 
-import { readFile, stat } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
-import { errorMessage } from "../base/index.ts";
+import { readFile } from "node:fs/promises";
 
 export interface Account {
   readonly name: string;
@@ -71,28 +69,6 @@ export function findAccount(
 /** The permission bits for "others" in a file mode. They are shifted left for the group and the owner. */
 const bits = { read: 4, write: 2, enter: 1 } as const;
 export type Right = keyof typeof bits;
-
-/** Why the account lacks these permissions on an existing file or directory; undefined if it has them. */
-export async function findAccessError(
-  account: Account,
-  path: string,
-  rights: readonly Right[],
-): Promise<string | undefined> {
-  const wanted: { path: string; rights: readonly Right[] }[] = [{ path: resolve(path), rights }];
-  for (let at = resolve(path); at !== "/"; at = dirname(at)) {
-    wanted.unshift({ path: dirname(at), rights: ["enter"] });
-  }
-  for (const step of wanted) {
-    try {
-      const facts = await stat(step.path);
-      const missing = step.rights.find((right) => !hasPermission(account, facts, right));
-      if (missing !== undefined) return `${account.name} may not ${missing} ${step.path}`;
-    } catch (error) {
-      return errorMessage(error);
-    }
-  }
-  return undefined;
-}
 
 interface Ownership {
   readonly uid: number;

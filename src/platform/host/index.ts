@@ -1,3 +1,4 @@
+export * from "./access.ts";
 export * from "./account.ts";
 export { openClientMemory } from "./client-memory.ts";
 export * from "./clock.ts";

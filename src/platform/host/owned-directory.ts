@@ -1,7 +1,8 @@
 // Directories that root prepares, fills and removes for another account.
 import { type FileHandle, lstat, mkdir, readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { type Account, findAccessError } from "./account.ts";
+import { findAccessError } from "./access.ts";
+import type { Account } from "./account.ts";
 import { makeDurableDirectory, pathExists } from "./names.ts";
 import { actAs, asOwnerOf, asOwnerOfName, findOwner, findOwnerOfName } from "./privileges.ts";
 import { descriptorPath, isRoot, openEntry, openTrusted } from "./trusted-path.ts";

@@ -7,6 +7,7 @@ import {
   type Account,
   type DataDirReport,
   dataDirLockName,
+  findAccessError,
   findStoreDisk,
   inspectDataDir,
   isImportUnfinished,
@@ -19,7 +20,6 @@ import {
 } from "../../platform/host/index.ts";
 import { storeDir } from "../service/index.ts";
 import { finding } from "./catalog.ts";
-import { findWriteError } from "./find-write-error.ts";
 
 const about = "--data-dir";
 
@@ -72,7 +72,7 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
 
 async function examinePeersFile(dataDir: string, account: Account): Promise<Finding[]> {
   const path = resolve(peersFilePath(dataDir));
-  const reason = await findWriteError(account, dirname(path), ["write", "enter"]);
+  const reason = await findAccessError(account, dirname(path), ["write", "enter"]);
   return reason === undefined ? [] : [finding("peers-file-unwritable", about, { path, reason })];
 }
 
@@ -130,7 +130,7 @@ async function examineRights(
   if (reason !== undefined) return [finding("directory-inaccessible", about, { path, reason })];
   const { existing, isMissing } = await nearestExisting(path);
   const rights: readonly Right[] = isMissing ? ["write", "enter"] : ["read", "write", "enter"];
-  const rejection = await findWriteError(account, existing, rights);
+  const rejection = await findAccessError(account, existing, rights);
   if (rejection === undefined) return [];
   // systemd creates /var/lib/etcd for the service (StateDirectory=).
   if (isMissing && resolve(path).startsWith("/var/lib/etcd/")) return [];

@@ -7,6 +7,7 @@ import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl 
 import {
   type Account,
   describeOverlap,
+  findAccessError,
   isServed,
   ListenError,
   type Listener,
@@ -14,7 +15,6 @@ import {
 } from "../../platform/host/index.ts";
 import { groupByAddress } from "../service/index.ts";
 import { finding } from "./catalog.ts";
-import { findWriteError } from "./find-write-error.ts";
 
 interface Environment {
   readonly account: Account;
@@ -87,7 +87,7 @@ async function examineSocketPath(
   if (Buffer.byteLength(socketPath) > socketPathBytesMax) {
     return finding("socket-path-too-long", about, { url: href, limitBytes: socketPathBytesMax });
   }
-  const rejection = await findWriteError(account, `${dirname(socketPath)}/`, ["write", "enter"]);
+  const rejection = await findAccessError(account, `${dirname(socketPath)}/`, ["write", "enter"]);
   if (rejection !== undefined) {
     return finding("socket-not-creatable", about, { url: href, reason: rejection });
   }

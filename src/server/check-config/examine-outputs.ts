@@ -5,7 +5,6 @@ import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { type Account, findAccessError, hasJournal, isLogFile } from "../../platform/host/index.ts";
 import { finding } from "./catalog.ts";
-import { findWriteError } from "./find-write-error.ts";
 
 interface Environment {
   readonly account: Account;
@@ -42,14 +41,14 @@ async function findOutputError(
   if (!(found instanceof Error)) {
     if (found.isDirectory()) return "it is a directory";
     if (found.isSocket()) return "it is a socket";
-    return found.isFile() ? findWriteError(account, path, ["write"]) : findAccessError(account, path, ["write"]);
+    return findAccessError(account, path, ["write"]);
   }
   if (found.code !== "ENOENT") return found.message;
   const target = await readlink(path).catch(() => undefined);
   if (target !== undefined)
     return findOutputError(resolve(dirname(path), target), { ...options, createsDirectory: false });
   for (let parent = dirname(resolve(path)); ; parent = dirname(parent)) {
-    if (await stat(parent).catch(() => undefined)) return findWriteError(account, parent, ["write", "enter"]);
+    if (await stat(parent).catch(() => undefined)) return findAccessError(account, parent, ["write", "enter"]);
     if (isService && serviceDirectories.includes(parent)) return undefined;
     if (!createsDirectory || (await readlink(parent).catch(() => undefined))) return `${parent} does not exist`;
   }
