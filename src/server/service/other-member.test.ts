@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { resolveSettings } from "../../platform/config/index.ts";
-import { findOtherMember } from "./other-member.ts";
+import { findNearby, findOtherMember } from "./other-member.ts";
 
 // A relative data directory is looked for here too, and `npm start` leaves one in the repository's root.
 process.chdir(import.meta.dirname);
@@ -22,6 +22,7 @@ async function describe(
   try {
     const dirs = { full: join(directory, "full"), empty: join(directory, "empty") };
     await mkdir(join(dirs.full, "member", "store"), { recursive: true });
+    await mkdir(join(dirs.full, "member", "snap"));
     await mkdir(join(directory, "pg1.etcd", "member", "store"), { recursive: true });
     const { argv = [], env = {}, file, unitFile } = given(dirs);
     const resolution = await resolveSettings({
@@ -83,4 +84,29 @@ test("a member is created if the file has only comments, or upstream's default d
   for (const unitFile of ["# name: m1\n#ETCD_NAME=m1\n", "ETCD_NAME=new\n"]) {
     assert.equal(await describe(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, unitFile })), undefined);
   }
+});
+
+test("no cluster is created below a member, but a member may join from there", async () => {
+  assert.equal(await describe(({ full }) => ({ argv: [`--data-dir=${full}/a/b`] })), "/full holds one");
+  const argv = (full: string) => [`--data-dir=${full}/a`, "--initial-cluster-state=existing"];
+  assert.equal(await describe(({ full }) => ({ argv: argv(full) })), undefined);
+});
+
+test("upstream's data is found inside a new member's directory, and beside the default one", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), "other-member-"));
+  t.after(() => rm(directory, { recursive: true }));
+  const find = (name: string, isDefault: boolean) => findNearby(join(directory, name), { isDefault });
+  await mkdir(join(directory, "instance/member/store/1"), { recursive: true });
+  assert.equal(await find("default", true), undefined);
+  await mkdir(join(directory, "old/member/snap/db"), { recursive: true });
+  assert.deepEqual([await find("default", true), await find("", false)], Array(2).fill(join(directory, "old")));
+  assert.deepEqual([await find("chosen", false), await find("instance", true)], [undefined, undefined]);
+
+  await mkdir(join(directory, "old/default/member/store/1"), { recursive: true });
+  assert.deepEqual(
+    [await find("old/default", true), await find("old/default", false)],
+    [join(directory, "old"), undefined],
+  );
+  await mkdir(join(directory, "old/default/member.official-1"));
+  assert.equal(await find("old/default", true), undefined);
 });
