@@ -12,6 +12,14 @@ if [ -z "$APPLIANCE_NODE_OPTIONS" ] && [ "$( (ulimit -c 0; "$lib/node" -e 0 </de
 fi
 `;
 
+/** Until a member is converted, it runs the program that the package has preserved (packaging/keep-upstream). */
+const upstreamCheck = `if [ -e "$lib-upstream/in-use" ] && "$lib/has-upstream-data" "$@"; then
+  # The rpm's drop-in empties this variable, and upstream rejects even an empty one beside its flag.
+  [ -n "$ETCD_DATA_DIR" ] || unset ETCD_DATA_DIR
+  exec "$lib-upstream/etcd" "$@"
+fi
+`;
+
 /**
  * The launcher looks for lib/etcd beside its own directory, and a copy of it falls back to `home`. Only a link or a
  * moved tree costs further processes. Threads: WAL I/O, the backend and DNS lookups share Node's pool, whose four
@@ -31,7 +39,7 @@ if ! [ -f "$lib/${program}.code" ]; then
   echo "Cannot start ${program}: it needs the directory $lib or $beside; the programs of the tarball run alone" >&2
   exit 1
 fi
-for variable in ${nodeVariables.join(" ")}; do
+${program === "etcd" ? upstreamCheck : ""}for variable in ${nodeVariables.join(" ")}; do
   eval "[ -z \\"\\\${$variable+set}\\" ] || export ${savedVariablePrefix}$variable=\\"\\$$variable\\""
   unset "$variable"
 done

@@ -27,6 +27,15 @@ export interface ContentsOptions {
 }
 
 const libDir = "usr/lib/etcd";
+export const installedScripts: readonly string[] = [
+  "has-upstream-data",
+  "import-upstream-data",
+  "make-compile-cache",
+  "own-data",
+  "prepare-host",
+  "restore-files",
+  "say-restart",
+];
 const notify = "node_modules/sd-notify/notify.node";
 const licenses = "THIRD-PARTY-LICENSES";
 
@@ -54,9 +63,7 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     join(dist, "lib", "etcd"),
     (name) => replaced.has(name) || name.startsWith("compile-cache"),
   );
-  const scripts = ["import-upstream-data", "make-compile-cache", "own-data", "prepare-host", "say-restart"].map(
-    (name) => fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755),
-  );
+  const scripts = installedScripts.map((name) => fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755));
   const saver = join(root, "packaging/save-bytecode.mjs");
   return [
     ...bin,

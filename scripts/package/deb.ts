@@ -49,7 +49,8 @@ export function debControl(machine: Architecture, installedKiB: number): string 
     `Installed-Size: ${installedKiB}`,
     "Pre-Depends: dpkg (>= 1.17.14)",
     `Depends: ${depends.join(", ")}`,
-    "Conflicts: etcd, etcd-client",
+    // Some vendors have the server in a package named etcd. apt would remove it for a conflict, and so stop the member.
+    "Conflicts: etcd-client",
     "Replaces: etcd, etcd-client",
     `Provides: etcd (= ${fullVersion}), etcd-client (= ${fullVersion})`,
     "Section: net",

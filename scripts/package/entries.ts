@@ -60,9 +60,13 @@ async function finalizeDirectories(directory: string, epoch: number): Promise<vo
   await utimes(directory, epoch, epoch);
 }
 
-/** Reads an install script, with packaging/keep-unit in place of its placeholder. */
+/** Reads an install script, with the parts that deb and rpm share in place of their placeholders. */
 export async function readInstallScript(path: string): Promise<string> {
   const read = (name: string): Promise<string> => readFile(join(root, "packaging", name), "utf8");
-  const part = await read("keep-unit");
-  return (await read(path)).replace("# @keepUnit@\n", () => part);
+  let text = await read(path);
+  for (const name of ["keep-upstream", "drop-upstream"]) {
+    const part = await read(name);
+    text = text.replace(`# @${name}@\n`, () => (path.startsWith("rpm/") ? part.replaceAll("%", "%%") : part));
+  }
+  return text;
 }

@@ -1,5 +1,5 @@
 // Names and descriptions of the packages. They have the names of Debian's and Fedora's packages, so that the appliance
-// replaces them by an upgrade; the epoch keeps later versions of those from replacing the appliance.
+// replaces them by an upgrade; the epoch, which is above any vendor's, keeps those from replacing the appliance.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -13,7 +13,7 @@ const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as
 export const identity = {
   debName: "etcd-server",
   rpmName: "etcd",
-  epoch: 1,
+  epoch: 99,
   version: manifest.version,
   release: 1,
   summary: "highly available key-value store, with its client tools",

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
 import { skipOutsideCi } from "../../test/support/skip.ts";
-import { packageContents } from "./contents.ts";
+import { installedScripts, packageContents } from "./contents.ts";
 import { buildDeb } from "./deb.ts";
 import { architectures, root } from "./identity.ts";
 import { buildRpm } from "./rpm.ts";
@@ -155,11 +155,11 @@ test("a deb describes itself, replaces Debian's packages, and keeps the operator
   assert.deepEqual(["Package", "Architecture", "Conflicts", "Replaces"].map(field), [
     "etcd-server",
     "amd64",
-    "etcd, etcd-client",
+    "etcd-client",
     "etcd, etcd-client",
   ]);
-  assert.match(field("Version"), /^1:\d+\.\d+\.\d+-1$/);
-  assert.match(field("Provides"), /^etcd \(= 1:.*\), etcd-client \(= 1:.*\)$/);
+  assert.match(field("Version"), /^99:\d+\.\d+\.\d+-1$/);
+  assert.match(field("Provides"), /^etcd \(= 99:.*\), etcd-client \(= 99:.*\)$/);
   const control = place("control/extracted");
   capture("dpkg-deb", "-e", path, control);
   // No conffiles: an upgrade never prompts.
@@ -189,7 +189,7 @@ test("an rpm has the same programs, and requires their libraries", async (t) => 
     assert.ok(lines.includes(line), line);
   }
   assert.ok(!lines.some((line) => /^\/usr\/(bin|lib\/systemd\/system) /.test(line)));
-  assert.equal(capture("rpm", ...database, "-qp", "--qf", "%{ARCH} %{EPOCH} %{NAME}", path), "aarch64 1 etcd");
+  assert.equal(capture("rpm", ...database, "-qp", "--qf", "%{ARCH} %{EPOCH} %{NAME}", path), "aarch64 99 etcd");
   assert.equal(capture("rpm", ...database, "-qpc", path), "/etc/etcd/backup.conf\n/etc/etcd/etcd.conf\n");
   assert.match(capture("rpm", ...database, "-qp", "--scripts", path), /import-upstream-data --quiet/);
 });
@@ -206,14 +206,12 @@ test("shell scripts are plain sh", (t) => {
     ...readdirSync(join(root, "packaging/deb"))
       .filter((name) => name !== "lintian-overrides")
       .map((name) => join(root, "packaging/deb", name)),
-    ...["import-upstream-data", "keep-unit", "make-compile-cache", "prepare-host", "say-restart"].map((name) =>
-      join(root, "packaging", name),
-    ),
+    ...[...installedScripts, "keep-upstream", "drop-upstream"].map((name) => join(root, "packaging", name)),
   ];
-  assert.equal(scripts.length, 9);
+  assert.equal(scripts.length, 13);
   const recipe = readFileSync(join(root, "packaging/rpm/etcd.spec.in"), "utf8");
-  const scriptlets = [...recipe.matchAll(/^%(pre|post|preun|postun)\n(.*?)^(?=%)/gms)];
-  assert.equal(scriptlets.length, 4);
+  const scriptlets = [...recipe.matchAll(/^%(pre|post|posttrans|preun|postun)\n(.*?)^(?=%)/gms)];
+  assert.equal(scriptlets.length, 5);
   for (const [, name, text] of scriptlets) {
     const path = join(place("scriptlets"), name!);
     writeFileSync(path, `#!/bin/sh\n${text!.replaceAll("%%", "%")}`);

@@ -39,7 +39,7 @@ const packageInputs =
   /^test\/appliance\/|^[^/]*\.md$|^docs\/how-to\/(ansible|install|restore|root-password|standby|encrypt-disks)\.md$/;
 
 /** The Debian root of each suite, as scripts/test-appliance names it. */
-const roots = { extended: "root.tar", ansible: "ansible-root.tar", release: "release-root.tar" };
+const roots = { extended: "extended-root.tar", ansible: "ansible-root.tar", release: "release-root.tar" };
 
 interface StepDeps {
   /** A temporary directory for the packages, which several steps share. */

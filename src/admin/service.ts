@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
 import {
+  findJoinedCommand,
   parseServiceUnit,
   parseStringList,
   type ServiceUnit,
@@ -85,20 +86,36 @@ const unitProperties = `
 /** systemd 239 prints this in place of a variable whose value has a space. */
 export const unprintable = "[unprintable]";
 
+/** Makes `etcd --check-config` examine this unit in place of etcd.service. Only the conversion sets it. */
+export const checkedUnitVariable = "APPLIANCE_CHECKED_UNIT";
+
 /** The unit with its drop-ins. Undefined if systemd cannot be queried, or has no such unit. */
 export async function readUnit(name: string): Promise<ServiceUnit | undefined> {
-  const unit = parseServiceUnit(await showUnit(name, unitProperties));
+  const lines = await showUnit(name, unitProperties);
+  const unit = parseServiceUnit(lines, await readArguments(name, findJoinedCommand(lines) ?? ""));
   if (!unit?.variables.has(unprintable)) return unit;
-  const bus = "org.freedesktop.systemd1";
-  const label = `${name}.service`.replace(/[^a-z0-9]/gi, (char) => `_${char.charCodeAt(0).toString(16)}`);
-  const args = ["get-property", bus, `/org/freedesktop/systemd1/unit/${label}`, `${bus}.Service`, "Environment"];
-  const list = /^as \d+ (.*)/.exec((await capture("busctl", args)).stdout)?.[1];
-  return list === undefined ? unit : { ...unit, variables: new Map(parseStringList(list).map(splitPair)) };
+  const [type, , ...list] = await readBusProperty(name, "Environment");
+  return type === "as" ? { ...unit, variables: new Map(list.map(splitPair)) } : unit;
 }
 
-/** The text of the unit's file, followed by those of its drop-ins. */
-export async function readUnitText(name: string): Promise<string> {
-  return (await systemctl(["cat", name])).stdout;
+/** The exact arguments of an ExecStart= with flags. Without D-Bus, root finds them in the dump of systemd's state. */
+async function readArguments(name: string, joined: string): Promise<string[] | undefined> {
+  if (!joined.includes(" -")) return undefined;
+  const isSame = (argv: readonly string[]): boolean => argv.join(" ") === joined;
+  // The type, the number of commands and the first one's path precede the number of its arguments.
+  const [count, ...rest] = (await readBusProperty(name, "ExecStart")).slice(3);
+  const argv = rest.slice(0, Number(count));
+  if (isSame(argv)) return argv;
+  const { stdout } = await capture("systemd-analyze", ["dump", `${name}.service`]);
+  return [...stdout.matchAll(/Command Line: (.*)/g)].map((match) => parseStringList(match[1]!)).find(isSame);
+}
+
+/** The property's D-Bus type, followed by its values; empty without D-Bus. */
+async function readBusProperty(name: string, property: string): Promise<string[]> {
+  const bus = "org.freedesktop.systemd1";
+  const label = `${name}.service`.replace(/[^a-z0-9]/gi, (char) => `_${char.charCodeAt(0).toString(16)}`);
+  const args = ["get-property", bus, `/org/freedesktop/systemd1/unit/${label}`, `${bus}.Service`, property];
+  return parseStringList((await capture("busctl", args)).stdout.trim());
 }
 
 /** What systemd and the unit's processes have logged last. */

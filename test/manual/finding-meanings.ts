@@ -182,6 +182,7 @@ export const checkConfigMeanings = {
   "tls-file-invalid": "`path` cannot be used for TLS (`reason`)",
   "tls-file-unreadable": "A TLS file cannot be read (`reason`)",
   "tls-suites-unavailable": "The cipher suites are unusable (`reason`)",
+  "unit-directory-linked": "`path` is a symbolic link, but systemd manages it through `property`",
   "unit-not-reloaded": "The unit has changed on disk",
   "unit-program-differs": "The unit starts `path`, which is not the appliance",
   "unit-settings-computed": "A script starts etcd, so its settings are unknown",

@@ -202,6 +202,11 @@ export class ClusterAccess {
     return readMetrics(...this.#http(endpoint));
   }
 
+  async getHttpStatus(endpoint: string, path: string): Promise<number> {
+    const [clientOptions, timeoutMs] = this.#http(endpoint);
+    return (await fetchPage(clientOptions, { path, timeoutMs })).status;
+  }
+
   #http(endpoint: string): Parameters<typeof readMetrics> {
     const { clientOptions, options } = this.#connect;
     return [{ ...clientOptions, endpoints: [endpoint] }, options.timeoutMs || 5_000];

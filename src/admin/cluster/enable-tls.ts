@@ -147,6 +147,7 @@ async function memberStep(survey: TlsSurvey, member: MovingMember, change: "add"
   );
   return {
     text,
+    stops: restarter.findUnit(member),
     async run(reporter) {
       await access.waitUntilHealthy(options.waitMs);
       await run(reporter);

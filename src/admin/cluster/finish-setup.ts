@@ -25,7 +25,11 @@ export async function finishSetup(setup: Setup, options: LocalOptions): Promise<
 
 async function planStart({ name, steps, variables }: Setup, options: LocalOptions): Promise<Step[]> {
   const state = await readServiceState(options.settingsFile);
-  const start = { text: `${state?.isRunning ? "restart" : "start"} ${name}`, run: () => startLocalMember(options) };
+  const start = {
+    text: `${state?.isRunning ? "restart" : "start"} ${name}`,
+    stops: state?.unit,
+    run: () => startLocalMember(options),
+  };
   if (steps.length > 0) return [start];
   if (state === undefined) return [];
   if (!state.isRunning || state.changedSettings.some((variable) => variables.includes(variable))) return [start];

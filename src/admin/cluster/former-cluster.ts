@@ -11,8 +11,9 @@ import { proxyFilesIn } from "../certs/holder-files.ts";
 import { withEndpoint } from "../connection.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { fetchHeader } from "../observe/members.ts";
-import { findUnitName, runSystemctl } from "../service.ts";
 import type { ProxyJoinFile } from "./join-file.ts";
+import { stopLocalMember } from "./local-member.ts";
+import type { LocalOptions } from "./options.ts";
 import type { Step } from "./steps.ts";
 
 /** The format is in proxy/reverse/members/known-cluster.ts. */
@@ -24,7 +25,7 @@ interface SavedCluster {
 /** @param isNew - Whether the join file changes the settings. */
 export async function planForgetting(
   file: ProxyJoinFile,
-  { settingsFile, isNew }: { readonly settingsFile: string; readonly isNew: boolean },
+  { env, settingsFile, isNew }: Pick<LocalOptions, "env" | "settingsFile"> & { readonly isNew: boolean },
 ): Promise<Step[]> {
   const path = join(file.dataDir, "proxy", "cluster");
   const saved = await readTrusted(path)
@@ -38,12 +39,12 @@ export async function planForgetting(
       ? isNew && !file.endpoints.some((url) => includesUrl(saved.ClientURLs ?? [], url))
       : !ids.includes(saved.ClusterID ?? "");
   const run = async (): Promise<string> => {
-    const unit = findUnitName(settingsFile);
-    if (unit !== undefined) await runSystemctl(["stop", unit]);
+    await stopLocalMember({ env, settingsFile });
     await asOwnerOfName(path, () => rename(path, `${path}.former`));
     return `its members are kept in ${path}.former`;
   };
-  return isOther ? [{ text: `leave the former cluster, ${saved.ClusterID ?? "whose ID is unknown"}`, run }] : [];
+  const text = `leave the former cluster, ${saved.ClusterID ?? "whose ID is unknown"}`;
+  return isOther ? [{ text, run }] : [];
 }
 
 /** Queries the endpoints with the certificate in the join file, without installing it. */

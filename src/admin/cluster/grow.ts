@@ -249,6 +249,7 @@ async function reachableStep(
   ) as [string, string];
   return {
     text: `restart ${member.name} to listen on ${ownAddress}`,
+    stops: restarter.findUnit(member),
     async run(reporter) {
       await restarter.restart(member, reporter);
       await access.waitForEndpoint(clientUrl, member, options.waitMs);

@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { includesUrl, parseDialAddress } from "../../platform/address/index.ts";
 import { type MemberLocation, pathExists } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
+import { DependentUnits } from "../dependent-units.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { type JoinPlan, joinSettings } from "../init/plan.ts";
@@ -89,8 +90,7 @@ export async function clearData(
   if (!(await hasData(dataDir, settingsFile))) return "";
   const ids = await readDataIds(dataDir, settingsFile);
   if (ids !== undefined && ids.memberId === newId?.toString(16)) return "";
-  const unit = findUnitName(settingsFile);
-  if (unit !== undefined) await systemctl({ env }, "stop", unit);
+  await stopLocalMember({ env, settingsFile });
   const { clearMember, DataInUseError } = await import("../../store/datadir/index.ts");
   const kept = await clearMember(await locateData(dataDir, settingsFile), now()).catch((error: Error) => {
     const isInUse = error instanceof DataInUseError;
@@ -106,6 +106,17 @@ export function addressSettings(plan: JoinPlan, initialCluster: string): ConfVal
   return new Map([...joinSettings(plan, initialCluster)].filter(([name]) => isAddress.test(name)));
 }
 
+/** Stops any service. `startLocalMember` also starts the units that stop with it. @throws {AdminError} */
+export async function stopLocalMember({
+  env,
+  settingsFile,
+}: Pick<LocalOptions, "env" | "settingsFile">): Promise<void> {
+  const unit = findUnitName(settingsFile);
+  if (unit === undefined) return;
+  await new DependentUnits(unit).note();
+  await systemctl({ env }, "stop", unit);
+}
+
 /**
  * Enables and restarts the service. If no unit reads the settings file, it only returns the command to start etcd.
  * @param how - "without waiting" returns before the member is ready, which may require other members to start
@@ -119,6 +130,7 @@ export async function startLocalMember(
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
   await systemctl({ env }, "enable", unit);
   await explainStart(unit, systemctl({ env, waitMs }, "restart", ...(how === undefined ? [] : ["--no-block"]), unit));
+  await new DependentUnits(unit).start();
   return how === undefined ? `${unit} is running` : `${unit} is starting`;
 }
 

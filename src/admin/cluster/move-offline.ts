@@ -24,6 +24,7 @@ import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { getPeerTls, localPeerUrls, type PeerTls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
+import { findUnitName } from "../service.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, startLocalMember } from "./local-member.ts";
@@ -190,7 +191,11 @@ export async function offlineMoveSteps(
         return undefined;
       },
     },
-    { text: `start ${file.name}`, run: () => startLocalMember(options, "without waiting") },
+    {
+      text: `start ${file.name}`,
+      stops: findUnitName(options.settingsFile),
+      run: () => startLocalMember(options, "without waiting"),
+    },
     {
       text: "wait for a quorum to commit the new addresses",
       async run(reporter) {

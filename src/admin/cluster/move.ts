@@ -86,6 +86,7 @@ async function moveStep(context: Context, { clientUrl, file, member, to }: Move<
       await access.waitUntilHealthy(timeoutMs);
       return `its client URL is ${clientUrl}`;
     },
+    stops: restarter.findUnit(member),
     async undo(reporter) {
       const restored = isRecorded ? undefined : await config?.revert();
       if (restored !== undefined) await restarter.restart(member, reporter);

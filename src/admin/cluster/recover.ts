@@ -179,6 +179,7 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
   const owner = await findDataOwner(dataDir);
   return {
     text: `restart ${own.shown} as the only member, with all its data`,
+    stops: restarter.findUnit(own),
     async run(reporter) {
       await replaceFile(statePath, JSON.stringify(note), { mode: 0o600 });
       recordChange(`${statePath} is written`);

@@ -8,6 +8,7 @@ import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
 import { readMachineId } from "../init/secure-cluster.ts";
+import { findUnitName } from "../service.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
 import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeMember, removeUnstarted } from "./add-member.ts";
 import { type ClusterAccess, findLeader, type MemberReport } from "./cluster-access.ts";
@@ -155,6 +156,7 @@ function settingsStep(context: Context, { path }: Rewrite): Step {
   const { access, options, peerUrl, plan } = context;
   return {
     text: `write ${path}`,
+    stops: findUnitName(options.settingsFile),
     async run(reporter) {
       // The members may have changed since the plan.
       const members = await access.members();

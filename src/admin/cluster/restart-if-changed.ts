@@ -27,6 +27,9 @@ export async function planRestartIfChanged(access: ClusterAccess, options: Local
   const { notes, steps } =
     role === "member"
       ? await planMemberRestart(access, { ...options, restartCommand: `systemctl restart ${service.unit}` })
-      : { notes: [], steps: [{ text: `restart ${service.unit}`, run: () => startLocalMember(options) }] };
+      : {
+          notes: [],
+          steps: [{ text: `restart ${service.unit}`, stops: service.unit, run: () => startLocalMember(options) }],
+        };
   return { title: `Restart ${name}`, notes: [`changed since its start: ${changes.join(", ")}`, ...notes], steps };
 }

@@ -114,6 +114,7 @@ function restartStep(member: Running, context: Context): Step {
   const before = isLeader ? "transfer leadership and " : "";
   return {
     text: `${before}restart ${member.shown}: ${how}`,
+    stops: context.restarter.findUnit(member),
     run: (reporter) => restartOne(member, { ...context, reporter }),
   };
 }

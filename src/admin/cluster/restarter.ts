@@ -25,6 +25,8 @@ export interface RestarterOptions {
 }
 
 export interface Restarter {
+  /** The member's unit, if it is on this machine. */
+  findUnit(member: Place): string | undefined;
   /** Returns the restart command to show in the plan, or undefined if the operator must restart the member. */
   commandFor(member: Place): string | undefined;
   /** @throws {AdminError} if the command fails */
@@ -40,6 +42,7 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
     return given === "" ? undefined : expandCommand(given, member);
   };
   return {
+    findUnit,
     commandFor,
     async restart(member, reporter) {
       const command = commandFor(member);

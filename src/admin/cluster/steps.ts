@@ -1,6 +1,7 @@
 // A cluster operation is planned as a list of steps, which run in order and are rolled back on failure.
 
 import { errorMessage } from "../../platform/base/index.ts";
+import { DependentUnits } from "../dependent-units.ts";
 import { runAsChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
@@ -8,6 +9,8 @@ import type { Reporter } from "../reporter.ts";
 export interface Step {
   /** An imperative sentence without its full stop: "restart m2 (10.0.0.2)". */
   readonly text: string;
+  /** The unit on this machine that the step may stop or restart. The plan names the units that depend on it. */
+  readonly stops?: string | undefined;
   /**
    * @param reporter - For instructions to the operator, and warnings.
    * @returns an optional line that describes the result
@@ -31,6 +34,12 @@ export interface Task {
   verify?(): Promise<void>;
   /** Runs after all steps have succeeded, to remove the state that an interrupted run resumes from. */
   cleanUp?(): Promise<void>;
+}
+
+/** The task's own notes, and those about other units that its steps stop. */
+export async function listNotes({ notes, steps }: Task): Promise<string[]> {
+  const units = [...new Set(steps.flatMap(({ stops }) => stops ?? []))];
+  return [...notes, ...(await Promise.all(units.map((unit) => new DependentUnits(unit).describe()))).flat()];
 }
 
 /** @throws {AdminError} naming the failed step, after rolling back the earlier steps as far as possible */

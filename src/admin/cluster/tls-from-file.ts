@@ -15,6 +15,7 @@ import { findKnownMembers } from "../known-members.ts";
 import { getPeerTls, localPeerUrls, queryPeerState, queryTlsReport } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
+import { findUnitName } from "../service.ts";
 import { checkStartable } from "../settings/check-startable.ts";
 import { editSettings, type MachineConfig } from "../settings/machine-config.ts";
 import { finishSetup } from "./finish-setup.ts";
@@ -50,7 +51,11 @@ export async function planTlsFromFile(file: TlsJoinFile, options: LocalOptions):
   const step = await memberTlsStep({ change, members, renews, restart: () => startLocalMember(options) }, options);
   // A member that is down adds nothing to the quorum.
   if (report !== undefined) await checkOthersRun(settings, members, options);
-  return { title: `Move ${name} to TLS`, notes: [], steps: [...steps, step] };
+  return {
+    title: `Move ${name} to TLS`,
+    notes: [],
+    steps: [...steps, { ...step, stops: findUnitName(options.settingsFile) }],
+  };
 }
 
 interface MemberChange {

@@ -7,22 +7,25 @@ import { type Settings, splitPair } from "../../platform/config/index.ts";
 import { isRoot } from "../../platform/host/index.ts";
 import { services } from "../../wire/protobuf/index.ts";
 import { resolveMemberSettings } from "../certs/host-settings.ts";
-import { checkMachine } from "../check-conf.ts";
 import { type ClusterAccess, findLeader, type MemberReport } from "../cluster/cluster-access.ts";
 import { readDataIds } from "../cluster/local-member.ts";
 import type { TaskOptions } from "../cluster/options.ts";
 import { compareData, initialCheckMs, quorumLossNotes } from "../cluster/restart.ts";
 import type { Step, Task } from "../cluster/steps.ts";
 import { inspectData } from "../data-state.ts";
+import { DependentUnits } from "../dependent-units.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { pollUntil } from "../poll.ts";
 import { findService, findUnitName, readJournalTail, type Service, showUnit } from "../service.ts";
 import { inspectProcess, type RunningProcess } from "../service-state.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
 import { findProgram, inspectProgram } from "../settings/program.ts";
-import { type DropIn, isFixedByDropIn, planDropIns, writeDropIns } from "./drop-ins.ts";
+import { type DropIn, dropInPath, findOwnProgram, isFixedByDropIn, planDropIns, writeDropIns } from "./drop-ins.ts";
+import { inspectFutureUnit, tryFutureUnit } from "./future-unit.ts";
 import { convertCommand, type ImportOptions, importData } from "./import-data.ts";
 import { compareWithRunning, isUncertain, rejectFindings, requireSpace } from "./inspect.ts";
+import { findKeptUpstream, keptUnitPath, releaseUpstream } from "./kept-upstream.ts";
+import { describeOpenApis, planClosedApis } from "./served-apis.ts";
 
 const { UserList } = services["etcdserverpb.Auth"];
 
@@ -33,25 +36,27 @@ interface ConvertOptions extends TaskOptions, ImportOptions {
 
 interface Context extends ConvertOptions {
   readonly access: ClusterAccess;
+  /** The machine as it will be after the conversion. */
   readonly config: MachineConfig;
   readonly settings: Settings;
   readonly service: Service;
+  readonly dependents: DependentUnits;
   /** The IDs in the WAL. */
   readonly ids: Awaited<ReturnType<typeof readDataIds>>;
 }
 
 /** @throws {AdminError} */
 export async function planConversion(access: ClusterAccess, options: ConvertOptions): Promise<Task> {
-  const { settingsFile, env } = options;
+  const { settingsFile } = options;
   const service = isRoot() && findUnitName(settingsFile) === "etcd" ? await findService("etcd") : undefined;
   if (service === undefined) throw invalidArgument(`this command needs root, and etcd.service; ${manualAdvice}`);
-  const config = await MachineConfig.read(settingsFile);
-  rejectPrivateFiles(config);
+  const present = await MachineConfig.read(settingsFile);
+  rejectPrivateFiles(present);
+  const { config, findings } = await inspectFutureUnit(present, options);
   const resolution = await resolveMemberSettings(config);
   const { settings } = resolution;
   const { name, dataDir } = settings;
-  const [state, running] = [await inspectData(settings), await inspectProcess(config)];
-  const { findings } = await checkMachine(settingsFile, env);
+  const [state, running] = [await inspectData(settings), await inspectProcess(present)];
   rejectFindings(findings.filter(isUncertain));
   const isUpstreamRunning = running !== undefined && (await isUpstream(running));
   const notes = isUpstreamRunning ? await compareWithRunning(running, resolution) : [];
@@ -69,16 +74,40 @@ export async function planConversion(access: ClusterAccess, options: ConvertOpti
   );
   const needsImport = state.startsWith("upstream");
   if (needsImport) await requireSpace(settings);
-  const dropIns = await planDropIns(config, findings);
+  const ids = await readDataIds(dataDir, settingsFile);
+  const context = { ...options, access, config, settings, service, ids, dependents: new DependentUnits("etcd") };
+  const closedApis: string[] = [];
+  if (isUpstreamRunning) {
+    const cluster = await checkCluster(context);
+    notes.push(...cluster.notes);
+    closedApis.push(...(await planClosedApis(resolution, (path) => access.getHttpStatus(cluster.endpoint, path))));
+  } else if (needsImport) notes.push(...describeOpenApis(resolution));
+  const dropIns = await planDropIns(config, { findings, closedApis });
   notes.push(...(await describeChanges(dropIns, options)));
-  const context = { ...options, access, config, settings, service, ids: await readDataIds(dataDir, settingsFile) };
-  if (isUpstreamRunning) notes.push(...(await checkCluster(context)));
-  // An appliance that already serves gets any drop-in at its next start.
-  const restarts = state !== "member" || config.unit.properties?.get("ActiveState") !== "active";
-  if (!restarts && dropIns.length === 0)
-    return { title: `${name} is converted`, notes: [], steps: [], verify: async () => void (await verify(context, 0)) };
+  // An appliance that already serves gets any change of its unit at its next start.
+  const restarts = state !== "member" || present.unit.properties?.get("ActiveState") !== "active";
+  const steps = await planSteps(context, { dropIns, restarts, needsImport, isUpstreamRunning });
+  if (steps.length === 0)
+    return { title: `${name} is converted`, notes: [], steps, verify: async () => void (await verify(context, 0)) };
   if (settings.forceNewCluster)
     throw new AdminError("remove --force-new-cluster first: a start would drop all other members");
+  return { title: `Convert ${name}, with its data in ${dataDir}`, notes, steps };
+}
+
+interface Needs {
+  readonly dropIns: readonly DropIn[];
+  readonly restarts: boolean;
+  readonly needsImport: boolean;
+  readonly isUpstreamRunning: boolean;
+}
+
+async function planSteps(
+  context: Context,
+  { dropIns, restarts, needsImport, isUpstreamRunning }: Needs,
+): Promise<Step[]> {
+  const { settings, dependents } = context;
+  const { name } = settings;
+  const stopped = restarts ? [] : await dependents.listStopped();
   let revision = 0;
   const importing: Step = {
     text: `import the data of ${name}, and keep the original`,
@@ -89,13 +118,37 @@ export async function planConversion(access: ClusterAccess, options: ConvertOpti
     },
   };
   const steps = [
+    ...(needsImport ? [trialStep(dropIns, context)] : []),
     ...(restarts ? [stopStep(context, isUpstreamRunning)] : []),
     ...(dropIns.length > 0 ? [dropInStep(dropIns, context)] : []),
     ...(needsImport ? [importing] : []),
+    ...(await planRelease()),
     ...(restarts ? [{ text: `start ${name}`, run: () => start(context) }] : []),
-    { text: "verify the program, the member ID and the data", run: () => verify(context, revision) },
+    ...(stopped.length > 0 ? [{ text: `start ${stopped.join(", ")}`, run: () => dependents.start() }] : []),
   ];
-  return { title: `Convert ${name}, with its data in ${dataDir}`, notes, steps };
+  const verifying = { text: "verify the program, the member ID and the data", run: () => verify(context, revision) };
+  return steps.length === 0 ? [] : [...steps, verifying];
+}
+
+function trialStep(dropIns: readonly DropIn[], { config, settings }: Context): Step {
+  return {
+    text: "try the appliance with the unit's account, directories and sandbox",
+    async run() {
+      const found = await findProgram(config);
+      const program = found?.kind === "appliance" ? found.path : await findOwnProgram();
+      const added = dropIns.find(({ path }) => path === dropInPath("etcd"))?.lines ?? [];
+      return tryFutureUnit(settings, { program, added });
+    },
+  };
+}
+
+/** This follows the import, so that a reboot before its end still starts upstream. */
+async function planRelease(): Promise<Step[]> {
+  const kept = await findKeptUpstream();
+  const parts = [...(kept.hasProgram ? ["program"] : []), ...(kept.hasStandardUnit ? [`unit, ${keptUnitPath}`] : [])];
+  return parts.length === 0
+    ? []
+    : [{ text: `stop using upstream's ${parts.join(" and ")}`, run: () => releaseUpstream(kept) }];
 }
 
 const manualAdvice = "for a member that runs in another way, see the manual's how-to/migrate.md";
@@ -128,8 +181,11 @@ async function describeChanges(dropIns: readonly DropIn[], { env, mayLoosen }: C
     : notes;
 }
 
-/** Checks that the cluster can spare the member, and that the result can be verified. @returns notes for the plan */
-async function checkCluster(context: Context): Promise<string[]> {
+/**
+ * Checks that the cluster can spare the member, and that the result can be verified.
+ * @returns notes for the plan, and the member's endpoint
+ */
+async function checkCluster(context: Context): Promise<{ notes: string[]; endpoint: string }> {
   const { access } = context;
   await access.call(UserList, UserList.request.create()).catch((error: unknown) => {
     if (!(error instanceof ClientError)) throw error;
@@ -145,7 +201,8 @@ async function checkCluster(context: Context): Promise<string[]> {
   const programs = await Promise.all(others.map((member) => access.getProcessInfo(member).catch(() => undefined)));
   const isLast = programs.every((program) => program?.isAppliance);
   const rise = "this is the last upstream member, so the cluster version rises to 3.7";
-  return [...quorumLossNotes(members), ...(isLast && !own.status!.version.startsWith("3.7.") ? [rise] : [])];
+  const notes = [...quorumLossNotes(members), ...(isLast && !own.status!.version.startsWith("3.7.") ? [rise] : [])];
+  return { notes, endpoint: own.endpoint! };
 }
 
 function findOwn(members: readonly MemberReport[], { ids, settings }: Context): MemberReport {
@@ -162,9 +219,10 @@ async function isUnconverted({ settings }: Context): Promise<boolean> {
 }
 
 function stopStep(context: Context, isRunning: boolean): Step {
-  const { access, config, service, settings, waitMs } = context;
+  const { access, config, dependents, service, settings, waitMs } = context;
   return {
     text: `stop ${settings.name}`,
+    stops: service.name,
     async run() {
       // The plan may have waited long for its confirmation.
       const members = isRunning ? await access.waitUntilHealthy(waitMs) : [];
@@ -172,17 +230,19 @@ function stopStep(context: Context, isRunning: boolean): Step {
       if (hasOthers && findLeader(members) === findOwn(members, context)) {
         await access.transferLeadership(findOwn(members, context), members);
       }
+      await dependents.note();
       await service.stop();
       return undefined;
     },
     async undo() {
       if (!isRunning || !(await isUnconverted(context))) return undefined;
-      if ((await findProgram(config))?.kind !== "upstream") {
+      if ((await findProgram(config))?.kind !== "upstream" && !(await findKeptUpstream()).hasProgram) {
         throw new Error(
           "the package has replaced upstream's program; repeat this command, or reinstall and start upstream",
         );
       }
       await service.start();
+      await dependents.start();
       return "upstream etcd is starting on its unchanged data";
     },
   };
@@ -196,7 +256,8 @@ function dropInStep(dropIns: readonly DropIn[], context: Context): Step {
     async run() {
       restore = await writeDropIns(dropIns);
       // Another drop-in may override this one.
-      rejectFindings((await checkMachine(context.settingsFile, context.env)).findings.filter(isFixedByDropIn));
+      const { findings } = await inspectFutureUnit(await MachineConfig.read(context.settingsFile), context);
+      rejectFindings(findings.filter(isFixedByDropIn));
       return undefined;
     },
     async undo() {
@@ -207,7 +268,7 @@ function dropInStep(dropIns: readonly DropIn[], context: Context): Step {
   };
 }
 
-async function start({ access, service, settings, waitMs }: Context): Promise<undefined> {
+async function start({ access, dependents, service, settings, waitMs }: Context): Promise<undefined> {
   const endpoints = [...settings.advertiseClientUrls, ...settings.listenClientUrls].map(({ href }) => href);
   await service.start();
   const poll = async (): Promise<true> => {
@@ -229,6 +290,7 @@ async function start({ access, service, settings, waitMs }: Context): Promise<un
       throw new AdminError(lines.join("\n"));
     },
   );
+  await dependents.start();
 }
 
 /** @param imported - The revision of the imported data. */

@@ -5,9 +5,10 @@ import { dirname, join } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
 import { makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
-import { readUnit, readUnitText, runSystemctl } from "../service.ts";
+import { readUnit, runSystemctl } from "../service.ts";
 import type { MachineConfig } from "../settings/machine-config.ts";
 import { inspectProgram } from "../settings/program.ts";
+import { readFutureLines } from "./future-unit.ts";
 
 export interface DropIn {
   readonly path: string;
@@ -29,21 +30,27 @@ const sandboxFixes: Readonly<Record<string, (finding: Finding) => string>> = {
 };
 
 export function isFixedByDropIn({ code = "" }: Finding): boolean {
-  return code in sandboxFixes || code === "unit-program-differs";
+  return code in sandboxFixes || code === "unit-program-differs" || code === "unit-directory-linked";
 }
 
 /** Drop-ins apply in the order of their names, and this one has to follow the override.conf of `systemctl edit`. */
-function dropInPath(unit: string): string {
+export function dropInPath(unit: string): string {
   return `/etc/systemd/system/${unit}.service.d/zz-appliance.conf`;
 }
 
 /** @throws {AdminError} */
-export async function planDropIns(config: MachineConfig, findings: readonly Finding[]): Promise<DropIn[]> {
+export async function planDropIns(
+  config: MachineConfig,
+  { findings, closedApis }: { readonly findings: readonly Finding[]; readonly closedApis: readonly string[] },
+): Promise<DropIn[]> {
   const loosening = [...new Set(findings.flatMap((finding) => sandboxFixes[finding.code!]?.(finding) ?? []))];
   const command = findings.some(({ code }) => code === "unit-program-differs")
-    ? replaceProgram(await readUnitText("etcd"), { from: config.unit.program!, to: await findOwnProgram() })
+    ? replaceProgram(await readFutureLines(), { from: config.unit.program!, to: await findOwnProgram() })
     : [];
-  const member = { path: dropInPath("etcd"), lines: [...command, ...loosening], loosening };
+  const links = findings
+    .filter(({ code }) => code === "unit-directory-linked")
+    .flatMap(({ params }) => [`${params!.property}=`, `ReadWritePaths=${params!.path}`]);
+  const member = { path: dropInPath("etcd"), lines: [...command, ...links, ...closedApis, ...loosening], loosening };
   return [member, ...(await planBackupAccount(config))].filter(({ lines }) => lines.length > 0);
 }
 
@@ -52,17 +59,17 @@ export async function planDropIns(config: MachineConfig, findings: readonly Find
  * @throws {AdminError}
  */
 export function replaceProgram(
-  unitText: string,
+  serviceLines: readonly string[],
   { from, to }: { readonly from: string; readonly to: string },
 ): string[] {
-  const joined = unitText.replace(/^[ \t]*[#;].*\r?\n/gm, "").replace(/[ \t]*\\\r?\n[ \t]*/g, " ");
-  const command = [...joined.matchAll(/^[ \t]*ExecStart[ \t]*=(.*)/gm)].at(-1)?.[1]?.trim() ?? "";
+  const command = serviceLines.flatMap((line) => /^ExecStart\s*=\s*(.*)/.exec(line)?.[1] ?? []).at(-1) ?? "";
   const word = new RegExp(`(?<=^[-@:+!]*|[\\s"'])${RegExp.escape(from)}(?=$|[\\s"'])`);
   if (!word.test(command)) throw new AdminError(`cannot find ${from} in the unit's ExecStart=: change it to ${to}`);
   return ["ExecStart=", `ExecStart=${command.replace(word, to)}`];
 }
 
-async function findOwnProgram(): Promise<string> {
+/** @throws {AdminError} */
+export async function findOwnProgram(): Promise<string> {
   for (const path of ["/usr/bin/etcd", join(dirname(process.execPath), "etcd")]) {
     if ((await inspectProgram(path)).kind === "appliance") return path;
   }

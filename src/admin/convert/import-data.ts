@@ -7,14 +7,15 @@ import { isReplacementUnfinished } from "../../platform/host/index.ts";
 import { importAsOwner, memberTools } from "../../store/datadir/index.ts";
 import type { StoreLog } from "../backup/operation.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
-import { checkMachine } from "../check-conf.ts";
 import { inspectData } from "../data-state.ts";
 import { AdminError } from "../error.ts";
 import { MemberData } from "../restore/member-data.ts";
 import type { Environment } from "../run-child.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
 import { isFixedByDropIn } from "./drop-ins.ts";
+import { inspectFutureUnit } from "./future-unit.ts";
 import { isUncertain, rejectFindings } from "./inspect.ts";
+import { findKeptUpstream, releaseUpstream } from "./kept-upstream.ts";
 
 export interface ImportOptions {
   readonly settingsFile: string;
@@ -42,12 +43,42 @@ export async function importData(
 }
 
 /**
+ * Ends the installation of a package. While the service can start upstream, its data is imported only if the settings
+ * request that.
+ * @returns a line for the operator
+ * @throws {AdminError}
+ */
+export async function finishInstallation(options: ImportOptions): Promise<string> {
+  const kept = await findKeptUpstream();
+  if (!kept.hasProgram && !kept.hasStandardUnit) return importIfStopped(options);
+  const config = await MachineConfig.read(options.settingsFile);
+  const settings = await readMemberSettings(config);
+  const state = await inspectData(settings);
+  if (state.startsWith("upstream") && !settings.importUpstreamData) {
+    return `upstream etcd stays in use for ${settings.dataDir}. To convert it, on one member at a time: ${convertCommand}`;
+  }
+  if (state === "proxy" || (state === "empty" && isUnused(config, settings))) {
+    // There is nothing to convert. Another unit may still need the program.
+    await releaseUpstream({ hasStandardUnit: kept.hasStandardUnit });
+  } else if (state === "upstream in use") {
+    await releaseUpstream(kept);
+  }
+  return importIfStopped(options);
+}
+
+/** Whether nothing suggests a member whose disk is not mounted, or whose settings upstream reads in another way. */
+function isUnused({ unit }: MachineConfig, { dataDir, initialAdvertisePeerUrls }: Settings): boolean {
+  const isAlone = initialAdvertisePeerUrls.every(({ href }) => href.startsWith("http://localhost:"));
+  return unit.properties?.get("MainPID") === "0" && dataDir.startsWith("/var/lib/etcd/") && isAlone;
+}
+
+/**
  * Imports only if the unit can serve the result as it is. It starts and stops nothing.
  * @returns a line for the operator
  * @throws {AdminError}
  */
-export async function importIfStopped({ settingsFile, env, storeLog }: ImportOptions): Promise<string> {
-  const config = await MachineConfig.read(settingsFile);
+export async function importIfStopped(options: ImportOptions): Promise<string> {
+  const config = await MachineConfig.read(options.settingsFile);
   const settings = await readMemberSettings(config);
   const { dataDir } = settings;
   const state = await inspectData(settings);
@@ -57,7 +88,7 @@ export async function importIfStopped({ settingsFile, env, storeLog }: ImportOpt
     return `upstream etcd is still running on ${dataDir}. To convert it, on one member at a time: ${convertCommand}`;
   }
   if (state === "upstream" || state === "empty") {
-    const { findings } = await checkMachine(settingsFile, env);
+    const { findings } = await inspectFutureUnit(config, options);
     rejectFindings(findings.filter(isUncertain));
     const change = findings.find((one) => isFixedByDropIn(one) && one.severity === "problem");
     if (change)
@@ -71,7 +102,9 @@ export async function importIfStopped({ settingsFile, env, storeLog }: ImportOpt
   ) {
     throw new AdminError(`nothing was imported, as the unit cannot be checked: after the boot, run ${convertCommand}`);
   }
-  return (await importData(settings, { config, storeLog })).text;
+  const { text } = await importData(settings, { ...options, config });
+  await releaseUpstream(await findKeptUpstream());
+  return text;
 }
 
 function hasCommand(path: string): boolean {

@@ -6,6 +6,7 @@ import { formatHexId, type ListedMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { isOperationalError } from "../backup/operation.ts";
 import type { ChosenPoint, RestoreTarget } from "../backup/recorded.ts";
+import { DependentUnits } from "../dependent-units.ts";
 import { AdminError } from "../error.ts";
 import type { KnownMembers } from "../known-members.ts";
 import { getPeerTls, queryPeerState } from "../peer-queries.ts";
@@ -55,6 +56,7 @@ export interface RestorePlan extends Omit<PlanOptions, "serviceName" | "clientOp
   /** The names of the other members of the restored cluster. */
   readonly others: readonly string[];
   readonly service: Service | undefined;
+  readonly serviceNotes: readonly string[];
   readonly data: MemberData;
   readonly member: LocalMember;
   /** The revision of the running member; undefined if it does not respond. */
@@ -66,6 +68,16 @@ export interface RestorePlan extends Omit<PlanOptions, "serviceName" | "clientOp
   readonly isWritten: boolean;
   /** Whether a majority of the cluster that is being replaced still runs, and so acknowledges writes. */
   readonly hasOldQuorum: boolean;
+}
+
+/** The service, whose start also starts the units that have stopped with it. */
+async function planService(name: string | undefined): Promise<Pick<RestorePlan, "service" | "serviceNotes">> {
+  const service = name === undefined ? undefined : await findService(name);
+  if (service === undefined) return { service, serviceNotes: [] };
+  const dependents = new DependentUnits(service.name);
+  const stop = (): Promise<void> => dependents.note().then(() => service.stop());
+  const start = (): Promise<void> => service.start().then(() => dependents.start());
+  return { service: { ...service, stop, start }, serviceNotes: await dependents.describe() };
 }
 
 /** Collects the state of the member, its service and its data. @throws {AdminError} */
@@ -99,7 +111,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
       data,
       member,
       note,
-      service: serviceName === undefined ? undefined : await findService(serviceName),
+      ...(await planService(serviceName)),
       currentRevision,
       authEffect: chosen && (await predictAuthEffect(chosen.point.snapshot, auth)),
       isWritten,

@@ -136,3 +136,22 @@ test("the values that systemd 239 does not print come from D-Bus", async (t) => 
   assert.equal((await config.resolve()).resolution!.settings.dataDir, '/a "b" ä');
   assert.deepEqual(config.unreadable, []);
 });
+
+test("arguments that are empty or have spaces come from D-Bus, or else from systemd's dump", async (t) => {
+  const quoted = '"/usr/bin/etcd" "--wal-dir" "" "--data-dir" "/a b"';
+  const sources = {
+    busctl: `a(sasbttttuii) 1 "/usr/bin/etcd" 5 ${quoted} false 0 0 0 0 0 0 0`,
+    "systemd-analyze": `\tCommand Line: /bin/prepare\n\tCommand Line: ${quoted}`,
+  };
+  const systemctl = "ExecStart={ argv[]=/usr/bin/etcd --wal-dir  --data-dir /a b ; ignore_errors=no }";
+  t.mock.property(process, "env", {});
+  for (const [source, output] of Object.entries(sources)) {
+    const { directory } = await setUp(t, ["#\n"]);
+    for (const [name, text] of Object.entries({ systemctl, [source]: output })) {
+      writeFileSync(join(directory, name), `#!/bin/sh\nprintf '%s\\n' '${text}'`, { mode: 0o755 });
+    }
+    process.env.PATH = directory;
+    const { argv } = (await MachineConfig.read("/etc/etcd/etcd.conf")).service;
+    assert.deepEqual(argv, ["--wal-dir", "", "--data-dir", "/a b"]);
+  }
+});

@@ -1,6 +1,6 @@
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
 import { planConversion } from "../../admin/convert/convert.ts";
-import { importIfStopped } from "../../admin/convert/import-data.ts";
+import { finishInstallation, importIfStopped } from "../../admin/convert/import-data.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { loadCommandConfig, prepare } from "./connection.ts";
 import { confirmAndRun, readTaskOptions } from "./run-task.ts";
@@ -22,5 +22,6 @@ export async function importData(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   prepare(invocation);
   if (args.length > 0 || flags.bool("dry-run")) throw badArguments("this command accepts no arguments or --dry-run");
-  io.stdout.write(`${await importIfStopped({ settingsFile: flags.text("file"), env: io.env, storeLog: io.stderr })}\n`);
+  const run = flags.bool("installing") ? finishInstallation : importIfStopped;
+  io.stdout.write(`${await run({ settingsFile: flags.text("file"), env: io.env, storeLog: io.stderr })}\n`);
 }

@@ -152,6 +152,7 @@ function describePlan(plan: RestorePlan, { isListed }: { readonly isListed: bool
       : [`settings  list other members than ${listSource}, which takes precedence; they are updated`]),
     `data      ${data.dataDir}; the current data is kept there as member.before-<time>`,
     `service   ${service === undefined ? "not managed by systemd: stop etcd first, and start it afterwards" : `${service.name} is stopped while the data is replaced, then started`}`,
+    ...plan.serviceNotes.map((note) => `warning   ${note}`),
   ];
 }
 

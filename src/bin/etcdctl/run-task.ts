@@ -1,7 +1,7 @@
 // The flow of every cluster command: print the plan, prompt for confirmation, run the steps, and check the result.
 
 import type { TaskOptions } from "../../admin/cluster/options.ts";
-import { runTask, type Task } from "../../admin/cluster/steps.ts";
+import { listNotes, runTask, type Task } from "../../admin/cluster/steps.ts";
 import { verifyHost } from "../../admin/doctor/verify-host.ts";
 import type { Reporter } from "../../admin/reporter.ts";
 import {
@@ -21,7 +21,8 @@ export function readTaskOptions({ flags, io }: CliInvocation): TaskOptions {
 export async function confirmAndRun(invocation: CliInvocation, task: Task): Promise<void> {
   const { flags, io } = invocation;
   const { reporter, isDryRun, finish } = openOutcome(invocation);
-  const { title, notes } = task;
+  const { title } = task;
+  const notes = await listNotes(task);
   const steps = task.steps.map(({ text }) => text);
   const changed = steps.length > 0;
   reporter.info(changed ? `${title}:` : `Nothing to do: ${title}`);

@@ -32,13 +32,23 @@ export const packagedUnit: ServiceUnit = {
   words: ["$DAEMON_ARGS"],
 };
 
-/** Parses the output of `systemctl show`. Returns undefined if the unit does not exist. */
-export function parseServiceUnit(lines: readonly string[]): ServiceUnit | undefined {
+/** The first ExecStart= in the output of `systemctl show`, which joins the arguments with spaces and without quotes. */
+export function findJoinedCommand(lines: readonly string[]): string | undefined {
+  return /^ExecStart=.*?argv\[\]=(.*?) ; ignore_errors=/m.exec(lines.join("\n"))?.[1];
+}
+
+/**
+ * Parses the output of `systemctl show`. Returns undefined if the unit does not exist.
+ * @param argv - the exact arguments of ExecStart=, if they are known
+ */
+export function parseServiceUnit(lines: readonly string[], argv?: readonly string[]): ServiceUnit | undefined {
   const select = (name: string): string[] => lines.map(splitPair).flatMap(([key, text]) => (key === name ? text : []));
-  const command = /argv\[\]=(.*?) ; ignore_errors=/.exec(select("ExecStart")[0] ?? "")?.[1];
+  const command = findJoinedCommand(lines);
   if (command === undefined) return undefined;
-  const words = splitWords(command);
-  const start = words.findIndex((word) => /^(etcd|\/.*\/etcd)$/.test(word)) + 1;
+  const isEtcd = (word: string): boolean => /^(etcd|\/\S*\/etcd)$/.test(word);
+  // Unless etcd is an argument of its own, it is in a script, which a shell splits.
+  const words = argv?.some(isEtcd) ? argv : splitWords(command);
+  const start = words.findIndex(isEtcd) + 1;
   const toPath = (entry: string): string => entry.replace(/ \(ignore_errors=.*/, "");
   const files = select("EnvironmentFiles");
   return {

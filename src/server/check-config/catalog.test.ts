@@ -21,7 +21,7 @@ const codes = `
   sandbox-read-only setting-invalid setting-warning settings-file-unreadable socket-not-creatable socket-path-occupied
   socket-path-too-long tls-file-invalid tls-file-unreadable tls-suites-unavailable
   cluster-differs role-differs sandbox-forbids-jit sandbox-hides sandbox-kills settings-file-missing
-  data-dir-doubtful unit-not-reloaded unit-program-differs unit-settings-computed
+  data-dir-doubtful unit-directory-linked unit-not-reloaded unit-program-differs unit-settings-computed
 `;
 
 test("finding codes are stable", () => {

@@ -84,6 +84,11 @@ export const checkConfigCatalog = {
     text: `it starts ${p.path}, which is not the appliance`,
     remedy: "run /usr/bin/etcdctl cluster convert, or correct its ExecStart=",
   }),
+  "unit-directory-linked": (p: { path: string; property: string }) => ({
+    severity: "warning",
+    text: `${p.path} is a symbolic link, with which many versions of systemd fail a unit that has ${p.property}=`,
+    remedy: `systemctl edit etcd, and add two lines below [Service]: ${p.property}= and ReadWritePaths=${p.path}`,
+  }),
   "sandbox-forbids-jit": () => ({
     severity: "problem",
     text: "MemoryDenyWriteExecute=yes keeps Node.js from compiling code",

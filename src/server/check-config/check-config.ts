@@ -2,6 +2,7 @@
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { checkedUnitVariable, readUnit } from "../../admin/service.ts";
 import { MachineConfig } from "../../admin/settings/machine-config.ts";
 import { lookupHost } from "../../platform/address/index.ts";
 import { errorMessage, type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
@@ -46,7 +47,7 @@ export async function examineConfig(
   form: "text" | "json",
   input: SettingsInput,
 ): Promise<{ readonly text: string; readonly exitCode: number }> {
-  const service = checksService(input) ? await findService() : undefined;
+  const service = checksService(input) ? await findService(input.env[checkedUnitVariable]) : undefined;
   const check = await (service?.resolve() ?? checkSettings(input));
   const machine = check.resolution && (await examineMachine(check.resolution, service));
   const role = machine?.isProxy ? "proxy" : "member";
@@ -87,8 +88,8 @@ function checksService({ argv, env }: SettingsInput): boolean {
 }
 
 /** Undefined if the machine has neither the unit nor its files. */
-async function findService(): Promise<MachineConfig | undefined> {
-  const config = await MachineConfig.read(serviceFiles[0]!);
+async function findService(unit: string | undefined): Promise<MachineConfig | undefined> {
+  const config = await MachineConfig.read(serviceFiles[0]!, unit ? await readUnit(unit) : undefined);
   return config.unit.properties || config.environmentFiles.length > 0 || config.isSetUp ? config : undefined;
 }
 

@@ -60,7 +60,7 @@ drop-in that the unit needs, imports the data, starts the appliance, and verifie
       name: "import-data",
       hidden: true,
       short: "Does the work of /usr/lib/etcd/import-upstream-data",
-      flags: [settingsFlag],
+      flags: [settingsFlag, { name: "installing", kind: "bool", help: "imports nothing while upstream can start" }],
       load: async () => (await import("../cluster-convert.ts")).importData,
     },
     {

@@ -14,17 +14,3 @@
     msg: This host runs upstream etcd. Read the manual's how-to/migrate.md, and set etcd_adopt to true.
   any_errors_fatal: true
   when: etcd_upstream.rc == 0 and not etcd_adopt | bool
-
-# This precedes the package, so that the member survives a restart at any time.
-- name: Let the first start of the appliance import the data
-  ansible.builtin.blockinfile:
-    path: /etc/systemd/system/etcd.service.d/20-import-upstream-data.conf
-    block: "[Service]\nEnvironment=ETCD_IMPORT_UPSTREAM_DATA=true"
-    create: true
-    mode: "0644"
-  when: etcd_upstream.rc == 0
-
-- name: Reload the unit
-  ansible.builtin.systemd:
-    daemon_reload: true
-  when: etcd_upstream.rc == 0

@@ -10,7 +10,7 @@
       etcd_tls_move must be none, start or finish, and etcd_removable a list.
     quiet: true
 
-- name: Prepare the import of upstream's data
+- name: Look for upstream etcd
   ansible.builtin.import_tasks: adopt.yml
 
 - name: Install the package
