@@ -93,3 +93,17 @@ test("a watch catches up although new scans keep starting just behind it", async
   }
   assert.equal(count(), 8_000);
 });
+
+test("neither a lookup nor a scan returns a part of the revision that is being written", async () => {
+  for (const revisions of [10, catchUpRevisionsMax + 10]) {
+    const { watch, settle, store, read } = await filled(revisions, { keyAt: (n) => `k${n % 2}` });
+    const txn = store.write();
+    txn.deleteRange("k", "l", 1);
+    const count = watch("k", 2);
+    await settle();
+    assert.deepEqual([count(), read.changesFrom > 0], [revisions, revisions > catchUpRevisionsMax]);
+    txn.deleteRange("k", "l");
+    txn.end();
+    assert.equal(count(), revisions + 2);
+  }
+});

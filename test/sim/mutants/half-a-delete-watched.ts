@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 export const halfADeleteWatched: Mutant = {
   name: "watchers that catch up see a half-finished delete",
   file: "src/store/mvcc/changes.ts",
-  find: "if (main > this.#currentRevision) return",
-  replace: "if (main > this.#currentRevision + 1) return",
+  find: "if (main > this.#currentRevision) return false",
+  replace: "if (main > this.#currentRevision) return true",
   seeds: 40,
 };
