@@ -75,6 +75,7 @@ export const doctorMeanings = {
   "member-unstarted": "`memberId` at `peerUrls` was added but never started",
   "members-not-queried": "`skipped` of the `members` were not queried",
   "metrics-unavailable": "The client URL serves no metrics",
+  "member-cloned": "The member rejects a second process with the ID of `peer`, which connects from `address`",
   "peer-urls-dead": "The member is connected to `peers`, but new connections to one of their peer URLs fail",
   "peers-unreachable": "The member cannot reach `peers`",
   "proxies-cloned": "Each of that many `certificates` is used by several running proxies",

@@ -90,6 +90,12 @@ export const memberConditionCatalog = {
     remedy:
       "a restarted member may not rejoin: compare etcdctl member list with their --listen-peer-urls, correct a wrong URL with etcdctl member update, and check firewalls and peer certificates",
   }),
+  "member-cloned": (p: { peer: string; address: string }) => ({
+    severity: "warning",
+    text: `rejects a clone of ${p.peer}: a second process with its member ID connects from ${p.address}`,
+    remedy:
+      "run systemctl disable --now etcd on the clone's machine; to make that machine a member, add it without the copied data",
+  }),
   "disk-full": () => ({ severity: "problem", text: "its disk is full, so it rejects writes", remedy: spaceRemedy }),
   "disk-nearly-full": (p: { usedPercent: number; freeBytes: number }) => ({
     severity: "warning",

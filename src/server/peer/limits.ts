@@ -130,8 +130,17 @@ export const remoteUrlsMax = 16;
 
 /** The interval and the timeout of the requests to /raft/probing, which measure round-trip times. */
 export const probeIntervalMs = 4_000;
+/** A probe response is little more than a timestamp. */
+export const probeResponseBytesMax = 4 * 1024;
 /** How often each peer URL is tried with a new connection, while it works and is unchanged. */
 export const redialIntervalMs = 60_000;
+
+/** The first requests of a process wait this long for a response at its peer URLs. It is below `dialTimeoutMs`. */
+export const cloneCheckTimeoutMs = 2_000;
+/** A clone is reported once it has sent requests for this long. Those of a process that has just exited end sooner. */
+export const cloneReportDelayMs = 3_000;
+/** How many clones are remembered. An older one is admitted while its original is down. */
+export const clonesMax = 64;
 
 /** Each cause of errors is logged once in this time, with the number of suppressed lines. */
 export const logIntervalMs = 10_000;

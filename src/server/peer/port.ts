@@ -260,6 +260,8 @@ export interface ProbeListener {
   probed(id: bigint, probe: PeerProbe): void;
   /** Reports whether a member is connected, although one of its peer URLs repeatedly fails new connections. */
   redialed(id: bigint, hasDeadUrl: boolean): void;
+  /** Called every few seconds while a second process with the member's ID sends requests from `address`. */
+  cloned(id: bigint, address: string): void;
 }
 
 /** Counts the traffic between members. IDs are hex; sizes are bytes. */

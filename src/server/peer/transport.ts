@@ -23,6 +23,7 @@ import {
   respondError,
 } from "./http/server.ts";
 import { remotesMax, type StreamTimeouts, silenceMaxMs } from "./limits.ts";
+import { CloneFilter } from "./messages/clone-filter.ts";
 import { isAddressed, type PeerDirectory, serveMessage, serveProbe, serveStream } from "./messages/endpoints.ts";
 import { type LinkDeps, PeerLink, Pipeline } from "./messages/peer-link.ts";
 import type { StreamKind } from "./messages/stream-reader.ts";
@@ -99,6 +100,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   readonly #server: HttpServer;
   readonly #snapshots: SnapshotUploader;
   readonly #prober: Prober;
+  readonly #clones: CloneFilter;
   readonly #closeDialer: () => void;
   readonly #movedUrls: TransportDeps["movedUrls"];
   readonly #links = new Map<bigint, PeerLink>();
@@ -123,6 +125,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
     this.#prober = new Prober({ ...toMember, metrics, probes, activeSinceMs: (id) => this.activeSinceMs(id) });
+    this.#clones = new CloneFilter({ ...toMember, logLimiter, probes });
     this.#snapshots = new SnapshotUploader({
       ...toMember,
       deps: this.#deps,
@@ -131,7 +134,10 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     });
     const bodies = { bytes: 0 };
     const served = { own, handler, directory: this, logLimiter, clock, bodies, logger, metrics, probes };
-    const router = requestRouter(served, deps.onInternalError ?? logInternalErrors(logger));
+    const router = requestRouter(
+      { ...served, clones: this.#clones },
+      deps.onInternalError ?? logInternalErrors(logger),
+    );
     this.#server = new HttpServer(router, { clock, logLimiter });
   }
 
@@ -187,6 +193,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#links.delete(id);
     link.stop();
     this.#prober.remove(id);
+    this.#clones.forget(id);
     this.#snapshots.abort(id);
     this.#deps.metrics.known(formatHexId(id), false);
     this.#deps.logger.info("removed remote peer", this.#fields(id));
@@ -357,12 +364,24 @@ function withoutSupersededAcks(messages: readonly Message[]): readonly Message[]
 type Endpoint = (request: IncomingMessage, response: ServerResponse) => void | Promise<void>;
 
 /** All endpoints of a peer URL. */
-function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInternalError): RequestListener {
+function requestRouter(
+  options: SnapshotEndpointOptions & { readonly clones: CloneFilter },
+  onInternalError: OnInternalError,
+): RequestListener {
   const snapshots = new SnapshotEndpoint(options);
+  const withoutClones =
+    (endpoint: Endpoint): Endpoint =>
+    async (request, response) => {
+      const check = options.clones.check(request);
+      if (check !== undefined) await check;
+      // A stream that was closed during the check must not replace an open one.
+      if (!request.socket.destroyed) await endpoint(request, response);
+    };
+  const stream = withoutClones((request, response) => serveStream(options, request, response));
   const exact: ReadonlyMap<string, Endpoint> = new Map<string, Endpoint>([
-    ["/raft", (request, response) => serveMessage(options, request, response)],
+    ["/raft", withoutClones((request, response) => serveMessage(options, request, response))],
     ["/raft/probing", (request, response) => serveProbe(options, request, response)],
-    ["/raft/snapshot", (request, response) => snapshots.serve(request, response)],
+    ["/raft/snapshot", withoutClones((request, response) => snapshots.serve(request, response))],
     ["/members", (request, response) => serveMembers(options, request, response)],
     ["/members/hashkv", (request, response) => serveHash(options, request, response)],
     ["/leases", (request, response) => serveLeaseRenewal(options, request, response)],
@@ -378,9 +397,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     ["/version", (request, response) => serveVersion(options, request, response)],
   ]);
   const endpointOf = (path: string): Endpoint | undefined => {
-    if (path.startsWith("/raft/stream/")) {
-      return (request, response) => serveStream(options, request, response);
-    }
+    if (path.startsWith("/raft/stream/")) return stream;
     if (path.startsWith("/members/promote/")) {
       return (request, response) => servePromotion(options, request, response);
     }

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { type Clock, jsonMarker, type TlsReport } from "../../platform/base/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import {
@@ -35,7 +36,7 @@ export function connectPeers(
   const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   const logger = log.logger("peer");
   return (own, handler) => {
-    const identity = { ...own, peerUrls: () => peerUrls, serverVersion: etcdVersion };
+    const identity = { ...own, peerUrls: () => peerUrls, serverVersion: etcdVersion, processId: randomUUID() };
     const restoredFrom = async (): Promise<string | undefined> => {
       const marker = hostMarker(restoreNotePath(settings.dataDir), { format: jsonMarker(() => true) });
       const note = await marker.read().catch(() => undefined);

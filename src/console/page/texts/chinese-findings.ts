@@ -105,6 +105,10 @@ const translations: Translations = {
     remedy:
       "成员重启后可能无法重新加入：请对比 etcdctl member list 与它们的 --listen-peer-urls，用 etcdctl member update 修正错误的地址，并检查防火墙和对等证书",
   }),
+  "member-cloned": (p) => ({
+    text: `拒绝了 ${p.peer} 的克隆：另一个具有相同成员 ID 的进程正从 ${p.address} 连接`,
+    remedy: "请在克隆的机器上运行 systemctl disable --now etcd；如需让该机器成为成员，请不带复制的数据重新添加它",
+  }),
   "peers-unreachable": (p) => ({
     text: `无法连接 ${p.peers.join("、")}`,
     remedy: "请检查那里的 etcd 是否在运行（systemctl status etcd），以及对等地址之间的网络",

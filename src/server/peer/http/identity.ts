@@ -16,10 +16,14 @@ export interface PeerIdentity {
   readonly peerUrls: () => readonly string[];
   /** The member's etcd version, such as `3.7.4`. */
   readonly serverVersion: string;
+  /** A random value for each start, which distinguishes a member from its clones. */
+  readonly processId?: string | undefined;
 }
 
 export const clusterIdHeader = "X-Etcd-Cluster-ID";
 export const serverVersionHeader = "X-Server-Version";
+/** Sent with requests and with responses to probes. Upstream and releases up to 1.3 neither send nor read it. */
+export const processHeader = "X-Etcd-Appliance-Process";
 
 /** The oldest etcd that is supported. */
 const minClusterVersion = "3.0.0";
@@ -29,6 +33,8 @@ const unknownVersion = "2.0.0";
 export const rejections = {
   incompatibleVersion: "incompatible version",
   clusterIdMismatch: "cluster ID mismatch",
+  clone:
+    "this is a clone, as another process with its member ID has responded at the member's peer URL; stop the clone, or restart it if the original is gone for good",
 } as const;
 type Rejection = (typeof rejections)[keyof typeof rejections];
 
@@ -39,6 +45,7 @@ export function requestHeaders(own: PeerIdentity): OutgoingHttpHeaders {
     "X-Min-Cluster-Version": minClusterVersion,
     [clusterIdHeader]: formatHexId(own.clusterId),
     "X-PeerURLs": own.peerUrls().join(","),
+    ...(own.processId !== undefined && { [processHeader]: own.processId }),
   };
 }
 

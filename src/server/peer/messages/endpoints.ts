@@ -8,6 +8,7 @@ import {
   findRejection,
   type PeerIdentity,
   parseStoreKind,
+  processHeader,
   readHeader,
   senderUrls,
   serverVersionHeader,
@@ -190,7 +191,7 @@ function decodeBody(
   }
 }
 
-/** `GET /raft/probing`: to measure the round trip and compare clocks. */
+/** `GET /raft/probing`: to measure the round trip, compare clocks, and identify the process at a peer URL. */
 export function serveProbe(
   { clock, own, probes }: RaftEndpointOptions,
   request: IncomingMessage,
@@ -199,6 +200,8 @@ export function serveProbe(
   requireMethod(request, response, "GET");
   const now = new Date(clock.wallMs()).toISOString();
   response.setHeader("Content-Type", "application/json");
+  response.setHeader(clusterIdHeader, formatHexId(own.clusterId));
+  if (own.processId !== undefined) response.setHeader(processHeader, own.processId);
   response.end(
     `${JSON.stringify({ OK: true, Now: now, member: formatHexId(own.memberId), traits: probes?.traits })}\n`,
   );

@@ -165,7 +165,7 @@ export class StreamReader {
     } else if (reason === rejections.clusterIdMismatch) {
       const theirs = readHeader(headers, clusterIdHeader) ?? "unknown";
       this.#ended(attempt, `${reason}: the remote's is ${theirs}`, dialRetryRefusedMs);
-    } else if (reason === rejections.incompatibleVersion) {
+    } else if (reason === rejections.incompatibleVersion || reason === rejections.clone) {
       this.#ended(attempt, reason, dialRetryRefusedMs);
     } else {
       this.#ended(attempt, `responded with ${statusCode}: ${reason}`);

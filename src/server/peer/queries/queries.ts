@@ -22,7 +22,14 @@ import {
   type UrlPicker,
 } from "../http/client.ts";
 import { clusterIdHeader, type PeerIdentity, readHeader, requestHeaders } from "../http/identity.ts";
-import { hashTimeoutMs, probeIntervalMs, promotionTimeoutMs, redialIntervalMs, versionTimeoutMs } from "../limits.ts";
+import {
+  hashTimeoutMs,
+  probeIntervalMs,
+  probeResponseBytesMax,
+  promotionTimeoutMs,
+  redialIntervalMs,
+  versionTimeoutMs,
+} from "../limits.ts";
 import type { PeerHash, PeerLease, PeerMetrics, PeerProbe, PeerQueries, PeerVersions, ProbeListener } from "../port.ts";
 import { decodeInt64s, encodeInt64s, renewalBatchPath } from "./renewal-batch.ts";
 
@@ -165,9 +172,6 @@ function numberIn(value: unknown, name: string): number {
   throw new Error(`Cannot read ${name} in a member's response; expected an integer`);
 }
 
-/** A probe response is little more than a timestamp. */
-const responseBytesMax = 4 * 1024;
-
 interface ProberOptions {
   readonly own: PeerIdentity;
   readonly clock: Clock;
@@ -221,7 +225,12 @@ export class Prober {
   }
 
   #request(url: string, pool: "queries" | "none") {
-    const options = { headers: requestHeaders(this.#options.own), timeoutMs: probeIntervalMs, responseBytesMax, pool };
+    const options = {
+      headers: requestHeaders(this.#options.own),
+      timeoutMs: probeIntervalMs,
+      responseBytesMax: probeResponseBytesMax,
+      pool,
+    };
     return exchange(this.#options, peerUrl(url, "/raft/probing"), { method: "GET", ...options });
   }
 

@@ -48,6 +48,7 @@ interface TestPeerOptions {
   readonly clock?: Clock;
   readonly clusterId?: bigint;
   readonly serverVersion?: string;
+  readonly processId?: string;
   readonly handler?: Partial<PeerHandler>;
   readonly metrics?: Partial<PeerMetrics>;
 }
@@ -60,6 +61,7 @@ export class TestPeer {
   readonly unreachable: bigint[] = [];
   readonly interrupted: bigint[] = [];
   readonly gone: bigint[] = [];
+  readonly cloned: bigint[] = [];
   readonly snapshotsSent: (readonly [bigint, boolean])[] = [];
   readonly log: LogLine[] = [];
   removedCalls = 0;
@@ -75,6 +77,7 @@ export class TestPeer {
         clusterId: options.clusterId ?? 0xc1n,
         peerUrls: () => [this.url],
         serverVersion: options.serverVersion ?? "3.5.17",
+        processId: options.processId,
       },
       { ...this.#handler(), ...options.handler },
       {
@@ -86,6 +89,10 @@ export class TestPeer {
           warn: (message, fields) => this.log.push({ level: "warn", message, fields }),
           error: (message, fields) => this.log.push({ level: "error", message, fields }),
         },
+        probes:
+          options.processId === undefined
+            ? undefined
+            : { traits: {}, probed() {}, redialed() {}, cloned: (id) => this.cloned.push(id) },
         metrics: { ...noPeerMetrics, ...options.metrics },
       },
     );

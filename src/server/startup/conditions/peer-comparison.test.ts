@@ -31,3 +31,14 @@ test("members that report no settings, or have stopped responding, are left out"
   assert.deepEqual(compare([{ traits: {} }, { traits: {} }]), []);
   assert.deepEqual(compare([other, other], 60_000), []);
 });
+
+test("a clone is reported until it has been silent for a while", async () => {
+  const clock = new ManualClock();
+  const comparison = new PeerComparison(traits, clock);
+  const list = () => comparison.list("m1", [{ id: 2n, name: "m2" }]).map(({ params }) => params);
+  comparison.cloned(2n, "10.0.0.9");
+  await clock.advance(6_000);
+  assert.deepEqual(list(), [{ peer: "m2", address: "10.0.0.9" }]);
+  await clock.advance(7_000);
+  assert.deepEqual(list(), []);
+});

@@ -5,6 +5,7 @@ import {
   createCondition,
   type Finding,
   formatGoDuration,
+  formatHexId,
   type MonotonicMs,
 } from "../../../platform/base/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
@@ -13,6 +14,8 @@ import type { PeerProbe, ProbeListener } from "../../peer/index.ts";
 const clockSkewMsMax = 2_000;
 /** A member that has missed three probes is left out. */
 const probeValidMs = 15_000;
+/** A rejected clone dials again every five seconds. */
+const cloneValidMs = 12_000;
 
 type Sample = PeerProbe & { readonly name: string };
 
@@ -41,6 +44,7 @@ export class PeerComparison implements ProbeListener {
   readonly #clock: Clock;
   readonly #probes = new Map<bigint, PeerProbe & { readonly atMs: MonotonicMs }>();
   readonly #withDeadUrl = new Set<bigint>();
+  readonly #clones = new Map<bigint, { readonly address: string; readonly atMs: MonotonicMs }>();
 
   constructor(traits: ProbeListener["traits"], clock: Clock) {
     this.traits = traits;
@@ -56,6 +60,10 @@ export class PeerComparison implements ProbeListener {
     else this.#withDeadUrl.delete(id);
   }
 
+  cloned(id: bigint, address: string): void {
+    this.#clones.set(id, { address, atMs: this.#clock.monotonicMs() });
+  }
+
   list(about: string, peers: readonly { readonly id: bigint; readonly name: string }[]): Finding[] {
     const nowMs = this.#clock.monotonicMs();
     for (const [id, { atMs }] of this.#probes) if (nowMs - atMs > probeValidMs) this.#probes.delete(id);
@@ -66,6 +74,11 @@ export class PeerComparison implements ProbeListener {
     const conditions: Finding[] = [];
     const dead = peers.filter(({ id, name }) => name !== "" && this.#withDeadUrl.has(id)).map(({ name }) => name);
     if (dead.length > 0) conditions.push(createCondition("peer-urls-dead", about, { peers: dead.sort() }));
+    for (const [id, { address, atMs }] of this.#clones) {
+      const peer = peers.find((one) => one.id === id);
+      if (peer === undefined || nowMs - atMs > cloneValidMs) this.#clones.delete(id);
+      else conditions.push(createCondition("member-cloned", about, { peer: peer.name || formatHexId(id), address }));
+    }
     const [skewed] = findOpponents(samples, ({ aheadMs }) => Math.abs(aheadMs) > clockSkewMsMax);
     if (skewed !== undefined) {
       conditions.push(createCondition("clock-differs", about, { aheadMs: -skewed.aheadMs, peer: skewed.name }));
