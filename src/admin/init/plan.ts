@@ -220,8 +220,10 @@ export function recommendSettings(plan: Plan, chosen: ConfValues): ConfValues {
     const certificates = plan.address === undefined ? undefined : plan.certificates;
     const own = url({ certificates }, { host: plan.address ?? "localhost", port: plan.ports.client });
     settings.push(["ETCD_ADVERTISE_CLIENT_URLS", own]);
-  } else if (chosen.get("ETCD_AUTO_COMPACTION_MODE") !== "revision") {
-    settings.push(["ETCD_AUTO_COMPACTION_RETENTION", "24h"]);
+  } else {
+    settings.push(["ETCD_AUTO_DISARM_QUOTA_ALARM", "true"]);
+    if (chosen.get("ETCD_AUTO_COMPACTION_MODE") !== "revision")
+      settings.push(["ETCD_AUTO_COMPACTION_RETENTION", "24h"]);
   }
   return new Map(settings.filter(([variable]) => !chosen.has(variable)));
 }

@@ -15,6 +15,7 @@ export const markerNames = {
   origin: "ORIGIN",
   repairing: "REPAIRING",
   repairs: "REPAIRS",
+  quotaAlarm: "QUOTA-ALARM",
   acceptLoss: "ACCEPT-LOSS-",
   // In `member/store`.
   inUse: "IN-USE",

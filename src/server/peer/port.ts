@@ -73,6 +73,16 @@ export interface PeerQueries {
   /** Asks the leader to promote a learner, for the client with this auth token. */
   promote(id: bigint, learnerId: bigint, token?: string): Promise<void>;
   hashKv(id: bigint, revision: number): Promise<PeerHash>;
+  /** Rejects or returns undefined unless the member has a NOSPACE alarm and lets the leader disarm it. */
+  quota?(id: bigint): Promise<QuotaReport | undefined>;
+}
+
+/** A member's view of a NOSPACE alarm. */
+export interface QuotaReport {
+  /** Whether its database is well below its own quota. */
+  readonly hasRoom: boolean;
+  /** Whether it has raised its alarm because its database was full. */
+  readonly ownsAlarm: boolean;
 }
 
 export interface PeerVersions {
@@ -168,6 +178,7 @@ interface PeerState {
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly revision: number;
+  readonly quota?: QuotaReport;
 }
 
 /**

@@ -52,9 +52,8 @@ import {
   serveState,
   serveTlsReport,
   serveVersion,
-  statePath,
 } from "./queries/endpoints.ts";
-import { createQueries, Prober } from "./queries/queries.ts";
+import { createQueries, Prober, statePath } from "./queries/queries.ts";
 import { renewalBatchPath } from "./queries/renewal-batch.ts";
 import { serveSharedCa, sharedCaPath } from "./queries/shared-ca.ts";
 import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";

@@ -28,6 +28,7 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
     snapshotsKept: settings.maxSnapshots,
     walsKept: settings.maxWals,
     quotaBytes: settings.quotaBackendBytes,
+    autoDisarmQuotaAlarm: settings.autoDisarmQuotaAlarm,
     requestBytesMax: settings.maxRequestBytes,
     txnOperationsMax: settings.maxTxnOps,
     backendBatchIntervalMs: settings.backendBatchIntervalMs,

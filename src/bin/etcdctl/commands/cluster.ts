@@ -280,8 +280,9 @@ export const init: Command = {
   long: `Writes a settings file with every setting and its comment, checks it like etcd --check-config, and prints the next steps.
 Without --single, --cluster, --join or --proxy it prompts at the terminal. --force replaces an edited file and keeps a timestamped copy.
 Operands such as ETCD_ENABLE_V2=true add settings. In a URL, {address} stands for the machine's address.
---recommended sets ETCD_READABLE_JOURNAL=true. A member also gets ETCD_AUTO_COMPACTION_RETENTION=24h, and a proxy its
-own URL as ETCD_ADVERTISE_CLIENT_URLS. For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
+--recommended sets ETCD_READABLE_JOURNAL=true. A member also gets ETCD_AUTO_COMPACTION_RETENTION=24h and
+ETCD_AUTO_DISARM_QUOTA_ALARM=true, and a proxy its own URL as ETCD_ADVERTISE_CLIENT_URLS.
+For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
 `,
   flags: [
     { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },

@@ -364,9 +364,12 @@ test("--recommended adds the settings for the role, and operands win", async () 
     return (await list("--recommended")).filter((line) => !plain.includes(line));
   };
   const journal = "ETCD_READABLE_JOURNAL=true";
-  assert.deepEqual(await added("--single"), ["ETCD_AUTO_COMPACTION_RETENTION=24h", journal]);
+  const disarm = "ETCD_AUTO_DISARM_QUOTA_ALARM=true";
+  const retention = "ETCD_AUTO_COMPACTION_RETENTION=24h";
+  assert.deepEqual(await added("--single"), [disarm, retention, journal]);
+  assert.deepEqual(await added("--single", "ETCD_AUTO_DISARM_QUOTA_ALARM=false"), [retention, journal]);
   for (const own of ["RETENTION=0", "RETENTION=", "MODE=revision"]) {
-    assert.deepEqual(await added("--single", `ETCD_AUTO_COMPACTION_${own}`), [journal]);
+    assert.deepEqual(await added("--single", `ETCD_AUTO_COMPACTION_${own}`), [disarm, journal]);
   }
   const proxy = ["--proxy", "--endpoints", "http://10.0.0.1:2379", "--client-port", "2479"];
   assert.deepEqual(await added(...proxy), ["ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2479", journal]);

@@ -153,6 +153,14 @@ export const memberSettings = {
     usedBy: "members",
     help: "Database size in bytes at which writes are rejected; a negative number for no limit",
   }),
+  autoDisarmQuotaAlarm: setting({
+    flag: "auto-disarm-quota-alarm",
+    kind: bool,
+    default: "false",
+    group: "member",
+    usedBy: "members",
+    help: "Disarms the NOSPACE alarm of a full database once all members use at most 75% of their quota; all members need it",
+  }),
   backendBatchIntervalMs: setting({
     flag: "backend-batch-interval",
     kind: durationMs,

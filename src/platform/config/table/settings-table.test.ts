@@ -38,6 +38,7 @@ test("every flag of etcd 3.4, 3.5 and 3.6 is in the table", () => {
  */
 const ownFlags = [
   "audit-log",
+  "auto-disarm-quota-alarm",
   "auto-renew-certs",
   "auto-repair",
   "check-config",

@@ -9,6 +9,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 import { type AutoCompactor, startAutoCompactor } from "./auto-compaction.ts";
 import { BackendCommitter } from "./backend-committer.ts";
 import { CompactionRunner } from "./compaction-runner.ts";
+import type { QuotaAlarm } from "./quota-alarm.ts";
 
 const { AlarmType, CompactionRequest } = etcdserverpb;
 
@@ -26,6 +27,7 @@ interface MaintenanceDeps {
   readonly logger: Logger;
   readonly metrics: EtcdMetrics;
   readonly member: Requests;
+  readonly quotaAlarm?: Pick<QuotaAlarm, "applied"> | undefined;
   failed(error: unknown): void;
 }
 
@@ -63,6 +65,7 @@ export class Maintenance {
   /** Entries up to `index` are applied to the store. */
   applied(index: number): void {
     this.#committer.applied(index);
+    this.#deps.quotaAlarm?.applied();
   }
 
   /** Starts to remove compacted revisions in the background, if there are any. */

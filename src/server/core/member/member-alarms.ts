@@ -2,6 +2,7 @@ import { etcdError } from "../../../platform/base/index.ts";
 import { isNewer } from "../../../store/membership/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Proposer } from "../consensus/proposer.ts";
+import type { QuotaAlarm } from "../maintenance/quota-alarm.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 
 const { AlarmAction, AlarmMember, AlarmRequest, AlarmType } = etcdserverpb;
@@ -13,6 +14,7 @@ interface AlarmDeps {
   readonly state: { readonly alarms: Pick<LiveState["alarms"], "list"> };
   readonly cluster: { readonly version: string | undefined };
   readonly proposer: Pick<Proposer, "request">;
+  readonly quotaAlarm?: Pick<QuotaAlarm, "raising"> | undefined;
   /** Why writes cannot be persisted right now; undefined if they can. */
   diskFault(): string | undefined;
 }
@@ -57,13 +59,15 @@ export class MemberAlarms {
   }
 
   /**
-   * Raises an alarm unless it is already active.
+   * Raises an alarm unless it is already active. Only the quota raises NOSPACE this way.
    * @param memberId - the affected member, or 0n for the whole cluster
    * @throws {EtcdError}
    */
   async raise(alarm: etcdserverpb.AlarmType, memberId = this.#deps.id): Promise<void> {
     const raised = this.#deps.state.alarms.list(alarm);
     if (raised.some((one) => one.memberId === memberId)) return;
-    await this.request(AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId, alarm }));
+    const proposal = this.request(AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId, alarm }));
+    if (alarm === AlarmType.NOSPACE) await this.#deps.quotaAlarm?.raising(proposal);
+    await proposal;
   }
 }

@@ -1,7 +1,7 @@
 import { EtcdError, etcdError, formatHexId } from "../../../platform/base/index.ts";
 import { encodeMembers } from "../../../store/membership/index.ts";
 import { V2Error } from "../../../store/v2store/index.ts";
-import type { DataPosition, DataQuery, DataReport, PeerCaller } from "../../peer/index.ts";
+import type { DataPosition, DataQuery, DataReport, PeerCaller, QuotaReport } from "../../peer/index.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { PeerServices } from "../peers/peers.ts";
 import type { Member } from "./member.ts";
@@ -12,9 +12,11 @@ interface PeerServicesDeps {
   readonly cluster: Cluster;
   reportData(query: DataQuery): Promise<Omit<DataReport, "sendsStore">>;
   reportPosition(): DataPosition;
+  reportQuota?(): QuotaReport | undefined;
 }
 
-export function peerServices({ member, cluster, reportData, reportPosition }: PeerServicesDeps): PeerServices {
+export function peerServices(deps: PeerServicesDeps): PeerServices {
+  const { member, cluster, reportData, reportPosition } = deps;
   return {
     isRemoved: (id) => cluster.isRemoved(id),
     membersJson: () => encodeMembers(cluster.members()),
@@ -37,7 +39,15 @@ export function peerServices({ member, cluster, reportData, reportPosition }: Pe
       const { id, raft } = member();
       const { leader, lastTerm, lastIndex } = raft;
       const { revision } = member().header();
-      return { member: formatHexId(id), leader: formatHexId(leader), lastTerm, lastIndex, revision };
+      const quota = deps.reportQuota?.();
+      return {
+        member: formatHexId(id),
+        leader: formatHexId(leader),
+        lastTerm,
+        lastIndex,
+        revision,
+        ...(quota && { quota }),
+      };
     },
     reportData: async (query, caller) => ({ ...(await reportData(query)), sendsStore: mayCopyStore(member(), caller) }),
     reportPosition: (caller) => ({ ...reportPosition(), ...(!mayCopyStore(member(), caller) && { store: undefined }) }),

@@ -33,6 +33,8 @@ export interface MemberOptions {
   readonly snapshotsKept: number;
   readonly walsKept: number;
   readonly quotaBytes: number;
+  /** @default false */
+  readonly autoDisarmQuotaAlarm?: boolean;
   readonly requestBytesMax: number;
   readonly txnOperationsMax: number;
   readonly backendBatchIntervalMs: number;

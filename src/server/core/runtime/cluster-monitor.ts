@@ -6,6 +6,8 @@ import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import { CorruptionMonitor } from "../corruption/corruption-monitor.ts";
 import { checkInitially } from "../corruption/initial-check.ts";
+import type { QuotaAlarm } from "../maintenance/quota-alarm.ts";
+import { QuotaAlarmMonitor } from "../maintenance/quota-alarm-monitor.ts";
 import type { Member } from "../member/member.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import { Republisher } from "../membership/republisher.ts";
@@ -23,17 +25,19 @@ interface ClusterMonitorDeps {
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
   readonly queries: PeerQueries;
+  readonly quotaAlarm?: QuotaAlarm | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** The leader's monitoring of the other members: their versions, and whether their data are the same. */
+/** The leader's monitoring of the other members: their versions, their space, and whether their data are the same. */
 export class ClusterMonitor {
   readonly #deps: ClusterMonitorDeps;
   readonly #options: MemberOptions;
   readonly #versions: VersionMonitor;
   readonly #republisher: Republisher;
   #corruption: CorruptionMonitor | undefined;
+  #quota: QuotaAlarmMonitor | undefined;
 
   constructor(options: MemberOptions, deps: ClusterMonitorDeps) {
     this.#deps = deps;
@@ -53,10 +57,12 @@ export class ClusterMonitor {
   }
 
   start(): void {
-    const { member, clock } = this.#deps;
+    const { member, clock, quotaAlarm } = this.#deps;
     const raiseAlarm = () => member.alarms.raise(AlarmType.CORRUPT, noMember);
     const deps = { ...this.#hashing(), raft: member.raft, clock, raiseAlarm };
     this.#corruption = new CorruptionMonitor(deps, this.#options);
+    const { raft, alarms } = member;
+    this.#quota = quotaAlarm && new QuotaAlarmMonitor({ ...this.#deps, quotaAlarm, raft, alarms });
   }
 
   /** This member has become the leader. */
@@ -68,6 +74,7 @@ export class ClusterMonitor {
     this.#versions.stop();
     this.#republisher.stop();
     this.#corruption?.stop();
+    this.#quota?.stop();
   }
 
   #hashing() {

@@ -61,7 +61,8 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
   const leaderClient = new LeaderClient({ ownId, leaderWatch, clock, logger, timeoutMs });
   const passwords = new PasswordQueue(credentials);
   const consensus = { raft, proposer, barrier, appliedWait };
-  const alarms = new MemberAlarms({ id: ownId, state, cluster, proposer, diskFault: () => disk.fault });
+  const { quotaAlarm } = parts;
+  const alarms = new MemberAlarms({ id: ownId, state, cluster, proposer, quotaAlarm, diskFault: () => disk.fault });
   const users = new MemberUsers({
     ...consensus,
     state,

@@ -136,6 +136,7 @@ export class MemberRuntime {
       logger,
       metrics: metrics.etcd,
       member: this.#member,
+      quotaAlarm: deps.quotaAlarm,
       failed: this.#fail,
     });
     this.#monitor = new ClusterMonitor(options, {
@@ -240,6 +241,7 @@ export class MemberRuntime {
         cluster,
         reportData: (query) => this.#reportData(query),
         reportPosition: this.#reportPosition,
+        reportQuota: () => this.#deps.quotaAlarm?.report(),
       }),
       connect,
       random,
@@ -442,6 +444,7 @@ export class MemberRuntime {
     await applied;
     await this.#snapshots.stopReceiving();
     this.#maintenance.stopCommits();
+    await this.#deps.quotaAlarm?.flush();
     await closeState(this.#deps.state, { disk: this.#disk, snapshots: this.#snapshots });
     await this.#deps.log.wal.close();
   }

@@ -4,6 +4,7 @@ import type { Backend } from "../../../store/backend/index.ts";
 import type { Sha1 } from "../../../store/membership/index.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
+import type { QuotaAlarm } from "../maintenance/quota-alarm.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { Credentials } from "../options/credentials.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
@@ -28,6 +29,8 @@ export interface RuntimeDeps {
   readonly storeFiles: StoreFiles;
   /** Without it, the data is neither checked nor repaired. */
   readonly repair?: Repair;
+  /** Without it, only an operator ends a NOSPACE alarm. */
+  readonly quotaAlarm?: QuotaAlarm | undefined;
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   fatal(error: unknown): void;
 }

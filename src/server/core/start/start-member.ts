@@ -1,6 +1,9 @@
+import { dirname } from "node:path";
+import { emptyMarker, MarkerFile, markerNames } from "../../../platform/base/index.ts";
 import type { PersistedState } from "../../../raft/index.ts";
 import { SimpleTokens } from "../../../store/auth/index.ts";
 import { rebuildV2 } from "../../../store/snapshot/index.ts";
+import { QuotaAlarm } from "../maintenance/quota-alarm.ts";
 import { Cluster } from "../membership/cluster.ts";
 import type { MemberDeps, MemberDirs } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
@@ -92,7 +95,11 @@ export async function startMember(
     stepKeys,
   });
   metrics.etcd_server_quota_backend_bytes.readFrom(() => state.quota.limitBytes);
-  const runtime = new MemberRuntime(options, { ...deps, log, cluster, state, load, storeFiles });
+  const marker = new MarkerFile(disk, `${dirname(dirs.snap)}/${markerNames.quotaAlarm}`, emptyMarker);
+  const quotaAlarm = options.autoDisarmQuotaAlarm
+    ? await QuotaAlarm.load({ ownId: identity.memberId, state, marker, logger })
+    : undefined;
+  const runtime = new MemberRuntime(options, { ...deps, log, cluster, state, load, storeFiles, quotaAlarm });
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
   return runtime.start();

@@ -49,9 +49,6 @@ function getEndpoint(contentType: string, responseOf: (options: Options) => stri
 /** `GET /members` */
 export const serveMembers = getEndpoint("application/json", ({ handler }) => `${handler.membersJson()}\n`);
 
-/** Served only by appliance members. */
-export const statePath = "/appliance/state";
-
 /** `GET /appliance/state`: for operators who compare members that cannot serve clients. */
 export const serveState = getEndpoint("application/json", async ({ directory, handler }) => {
   const restored = await handler.restoredFrom?.();

@@ -44,6 +44,9 @@ interface MemberQuery extends Partial<QueryOptions> {
 const protobuf = { "Content-Type": "application/protobuf" };
 const json = { "Content-Type": "application/json" };
 
+/** Served only by appliance members. */
+export const statePath = "/appliance/state";
+
 /** Tag of the only field of a LeaseInternalResponse. */
 export const leaseResponseTag = 0x0a;
 
@@ -100,6 +103,14 @@ export function createQueries(toMember: ToMember): PeerQueries {
       const body = Buffer.from(JSON.stringify({ revision }));
       const sent = { path: "/members/hashkv", headers: json, body, timeoutMs: hashTimeoutMs };
       return readResponse(formatPeerId(id), await query(id, sent), hashFrom);
+    },
+    async quota(id) {
+      return readResponse(formatPeerId(id), await query(id, { path: statePath }), (body) => {
+        const state: unknown = JSON.parse(body.toString());
+        const quota = readField(state, "quota");
+        if (quota === undefined || readField(state, "member") !== formatHexId(id)) return undefined;
+        return { hasRoom: readField(quota, "hasRoom") === true, ownsAlarm: readField(quota, "ownsAlarm") === true };
+      });
     },
   };
 }
