@@ -1,6 +1,8 @@
 type RaftErrorCode =
   /** The leader's commit index covers entries that this member has acknowledged but no longer has. */
   | "commitBeyondLog"
+  /** This member has committed entries that the leader lacks, so a majority has lost them. */
+  | "committedConflict"
   /** The state on disk cannot have been written by a correct member. */
   | "corruptState"
   /** A committed configuration change is invalid for the current configuration. */

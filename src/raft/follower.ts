@@ -66,6 +66,8 @@ function handleAppend(core: Core, message: Message): void {
     core.send({ type: MessageType.appResp, to: from, index: log.committed });
     return;
   }
+  // The response above brings the leader to this index, unless its log is shorter. Then its heartbeat says so.
+  if (index === log.committed && !log.matches(index, logTerm)) throw conflictError(core, from);
   const lastNewIndex = log.maybeAppend({ index, term: logTerm }, entries);
   if (lastNewIndex !== undefined) {
     log.commitTo(Math.min(message.commit, lastNewIndex));
@@ -85,8 +87,18 @@ function handleAppend(core: Core, message: Message): void {
   });
 }
 
+/** A leader has every committed entry (raft paper 5.4), unless the disks of a majority went back in time. */
+function conflictError({ log }: Core, leader: bigint): RaftError {
+  return new RaftError(
+    "committedConflict",
+    `its log is committed up to index ${log.committed}, with entries that the leader does not have`,
+    { leader: hex(leader), committed: log.committed },
+  );
+}
+
 function handleHeartbeat(core: Core, message: Message): void {
   const { from, commit, context } = message;
+  if (message.reject) throw conflictError(core, from);
   if (commit > core.log.lastIndex) {
     throw new RaftError(
       "commitBeyondLog",

@@ -1,7 +1,10 @@
 import type { Core, LeaderState } from "./core.ts";
 import { MessageType } from "./types.ts";
 
-/** Heartbeats carry the commit index, capped at the follower's match index, and the context of a pending read. */
+/**
+ * Heartbeats carry the commit index, capped at the follower's match index, and the context of a pending read. `reject`
+ * tells a follower that it has committed entries beyond the leader's log. Upstream and release 1.3 ignore that field.
+ */
 export function broadcastHeartbeat(core: Core, leader: LeaderState, context: Buffer | undefined): void {
   let replicated = core.log.committed;
   for (const { match } of leader.progress.values()) replicated = Math.min(replicated, match);
@@ -11,6 +14,7 @@ export function broadcastHeartbeat(core: Core, leader: LeaderState, context: Buf
     if (to === core.id) continue;
     const commit = Math.min(progress.match, core.log.committed);
     progress.sentCommit = Math.max(progress.sentCommit, commit);
-    core.send({ type: MessageType.heartbeat, to, index, commit, context });
+    core.send({ type: MessageType.heartbeat, to, index, commit, context, reject: progress.isAhead });
+    progress.isAhead = false;
   }
 }

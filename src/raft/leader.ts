@@ -58,7 +58,10 @@ function handleAcknowledgement(
 ): void {
   const { progress } = response;
   const { from, index } = response.message;
-  if (index > core.log.lastIndex) return;
+  if (index > core.log.lastIndex) {
+    progress.isAhead = true;
+    return;
+  }
   const wasPaused = progress.paused;
   const probed = progress.state.kind === "probe" && progress.match === index;
   if (!progress.maybeUpdate(index) && !probed) return;

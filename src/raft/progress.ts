@@ -25,6 +25,8 @@ export class Progress {
   sentCommit = 0;
   /** The commit index that the follower needs in order to complete a proposal or read that it has forwarded. */
   awaitedCommit = 0;
+  /** Whether the follower has acknowledged an index beyond the leader's log since the last heartbeat. */
+  isAhead = false;
 
   constructor(next: number, limits: InflightsLimits) {
     this.#next = Math.max(next, 1);

@@ -125,6 +125,8 @@ test("absent data in a received message is empty data", () => {
   assert.equal(lone.node.entries(1, 2, 100)[0]?.data.length, 0);
 });
 
+const isConflict = (error: unknown): boolean => error instanceof RaftError && error.code === "committedConflict";
+
 test("no message of a leader can replace committed entries", () => {
   const lone = new LoneMember(3);
   const entries = [entry(1, 1, "a"), entry(1, 2, "b")];
@@ -132,11 +134,12 @@ test("no message of a leader can replace committed entries", () => {
   for (const [index, logTerm] of [
     [0, 0],
     [1, 1],
-    [2, 2],
   ] as const) {
     const other = [entry(3, index + 1, "x"), entry(3, index + 2, "y")];
     lone.receive(3, 3, { type: MessageType.app, index, logTerm, entries: other });
   }
+  const conflicting = { type: MessageType.app, index: 2, logTerm: 2, entries: [entry(3, 3, "x")] };
+  assert.throws(() => lone.receive(3, 3, conflicting), isConflict);
   assert.deepEqual([lone.node.termOf(1), lone.node.termOf(2), lone.node.lastIndex], [1, 1, 2]);
 });
 
@@ -146,6 +149,34 @@ test("a member that has lost acknowledged entries stops", () => {
     () => lone.receive(2, 1, { type: MessageType.heartbeat, commit: 4 }),
     (error) => error instanceof RaftError && error.code === "commitBeyondLog",
   );
+});
+
+/** A follower that has committed the entries 1 to 3 of term 1, and has an uncommitted fourth. */
+function followerWithCommit(): LoneMember {
+  const lone = new LoneMember(3);
+  const entries = [1, 2, 3, 4].map((index) => entry(1, index, "a"));
+  lone.receive(2, 1, { type: MessageType.app, entries, commit: 3 });
+  return lone;
+}
+
+test("a leader with another entry at the commit index is fatal, but not one that differs only after it", () => {
+  const lone = followerWithCommit();
+  assert.equal(lone.receive(3, 2, { type: MessageType.app, index: 4, logTerm: 2 })[0]!.reject, true);
+  assert.equal(lone.receive(3, 2, { type: MessageType.app, index: 1, logTerm: 1 })[0]!.index, 3);
+  assert.equal(lone.receive(3, 2, { type: MessageType.app, index: 3, logTerm: 1 })[0]!.reject, false);
+  assert.throws(() => lone.receive(3, 3, { type: MessageType.app, index: 3, logTerm: 3 }), isConflict);
+});
+
+test("a leader tells a follower once that it has acknowledged an index beyond the leader's log, which is fatal", () => {
+  const leader = new LoneMember(3);
+  leader.node.campaign();
+  leader.receive(2, 1, { type: MessageType.voteResp });
+  leader.receive(2, 1, { type: MessageType.appResp, index: 1 });
+  leader.receive(3, 1, { type: MessageType.appResp, index: 3 });
+  const listTold = () =>
+    leader.tick(1).flatMap(({ type, reject, to }) => (type === MessageType.heartbeat && reject ? to : []));
+  assert.deepEqual([listTold(), listTold()], [[3n], []]);
+  assert.throws(() => followerWithCommit().receive(2, 1, { type: MessageType.heartbeat, reject: true }), isConflict);
 });
 
 test("the log is compacted only up to the recorded snapshot", () => {

@@ -2,7 +2,8 @@
 export interface DataCondition {
   /**
    * - damaged: a file has failed its checksum, and no repair has begun.
-   * - diverged: the keys differ from those of a majority, and automatic repair is off.
+   * - diverged: the keys differ from those of a majority, and automatic repair is off; or the member has committed
+   *   entries that the leader lacks.
    * - disputed: the keys differ from those of another member, and no majority agrees.
    * - failing-disk: the data is damaged again after too many repairs.
    */

@@ -13,6 +13,7 @@ export const markerNames = {
   moved: "MOVED",
   restored: "RESTORED",
   origin: "ORIGIN",
+  conflict: "CONFLICT",
   repairing: "REPAIRING",
   repairs: "REPAIRS",
   quotaAlarm: "QUOTA-ALARM",

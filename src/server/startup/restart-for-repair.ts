@@ -16,7 +16,8 @@ export function takeInheritedFault(): DataFault | undefined {
 
 export function restartForRepair(fault: DataFault, log: Log): never {
   const logger = log.logger("server");
-  logger.warn("restarting to repair the member's data", { cause: fault.cause });
+  const purpose = fault.kind === "conflict" ? "to wait for an operator" : "to repair the member's data";
+  logger.warn(`restarting ${purpose}`, { cause: fault.cause });
   log.flushNow();
   // A single executable has Node's options and the script built in.
   const isSingle = process.getBuiltinModule("node:sea").isSea();

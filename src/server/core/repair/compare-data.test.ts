@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { etcdError } from "../../../platform/base/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
 import type { DataQuery, DataResponse } from "../../peer/index.ts";
 import { reportOf, votersUpTo } from "../testing/data-reports.ts";
@@ -10,7 +11,7 @@ type Other =
   | { hash: number; revision?: number; compacted?: number; clusterId?: string };
 
 /** Member 1 has the hash 7 at revision 10. `compacted` is a compaction between the survey and the hash. */
-async function compare(others: readonly Other[]): Promise<string> {
+async function compare(others: readonly Other[], writeEntry = async (): Promise<void> => {}): Promise<string> {
   const members = votersUpTo(others.length + 1);
   const hashKv = async () => ({ hash: 7, compactRevision: 2 });
   const store = { currentRevision: 10, compactRevision: 2, keyCount: 1, hashKv } as unknown as Store;
@@ -22,7 +23,7 @@ async function compare(others: readonly Other[]): Promise<string> {
     return reportOf(members, at + 1, { ...fields, hash: query.hashRevision ? { value, compactRevision } : undefined });
   };
   const deps = { memberId: 1n, clusterId: 9n, sources: { inspect }, state: { store }, catchUp: async () => {} };
-  return (await compareData(members, deps)).kind;
+  return (await compareData(members, { ...deps, writeEntry })).kind;
 }
 
 const [same, other, third] = [{ hash: 7 }, { hash: 8 }, { hash: 9 }];
@@ -45,3 +46,9 @@ const cases: [string, Other[], string][] = [
 for (const [who, others, expected] of cases) {
   test(`the data of ${who} is ${expected}`, async () => assert.equal(await compare(others), expected));
 }
+
+test("a member that cannot apply a new entry is not judged to have diverged, as it may be ahead of the leader", async () => {
+  const timeOut = () => Promise.reject(etcdError("Timeout"));
+  await assert.rejects(compare([other, other], timeOut), { kind: "Timeout" });
+  assert.equal(await compare([same, other], timeOut), "confirmed");
+});

@@ -22,9 +22,11 @@ interface ComparisonDeps extends Surveyor {
   readonly state: { readonly store: Store };
   /** Resolves once this member has applied everything committed at the time of the call. */
   catchUp(): Promise<void>;
+  /** Resolves once this member has applied a new entry without effect. */
+  writeEntry(): Promise<unknown>;
 }
 
-/** @throws {EtcdError} without a quorum */
+/** @throws {EtcdError} without a quorum, or if this member cannot follow the leader */
 export async function compareData(members: readonly ClusterMember[], deps: ComparisonDeps): Promise<Comparison> {
   const { store } = deps.state;
   const { currentRevision: revision, compactRevision } = store;
@@ -56,7 +58,11 @@ export async function compareData(members: readonly ClusterMember[], deps: Compa
   const differing = usable.filter((_, at) => results[at] === "different");
   const majority = await findMajority({ ...survey, respondents: differing }, deps);
   const detail = `its keys differ from those of ${formatNames(differing.map(({ member }) => member))}`;
-  if (typeof majority !== "string") return { kind: "diverged", detail: `${detail} at revision ${hashRevision}` };
+  if (typeof majority !== "string") {
+    // A member that is ahead of a reverted majority differs too, but must keep its data. It cannot apply a new entry.
+    await deps.writeEntry();
+    return { kind: "diverged", detail: `${detail} at revision ${hashRevision}` };
+  }
   if (differing.length === 0 || majority === "unknown" || results.includes("unknown")) return { kind: "unknown" };
   return { kind: "disputed", detail: `${detail}, and no majority agrees` };
 }

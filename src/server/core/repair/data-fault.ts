@@ -2,14 +2,15 @@ import { RaftError } from "../../../raft/index.ts";
 import { isDamage } from "../../../store/backend/index.ts";
 import { CorruptPageError } from "../../../store/mvcc/index.ts";
 
-/** Why a member must replace some of its data. It is plain JSON, as one process passes it to the next. */
+/** Why a member cannot continue with its data. It is plain JSON, as one process passes it to the next. */
 export interface DataFault {
   /**
    * - damaged: the backend fails its checksums.
    * - diverged: the backend differs from that of a majority.
    * - log: the WAL may have lost a vote or an acknowledged entry.
+   * - conflict: the leader lacks entries that this member has committed. This is never repaired automatically.
    */
-  readonly kind: "damaged" | "diverged" | "log";
+  readonly kind: "damaged" | "diverged" | "log" | "conflict";
   readonly cause: string;
   /** The member could not continue with this damage. */
   readonly isFatal?: boolean;
@@ -52,6 +53,7 @@ export function isMalformed(error: unknown): boolean {
 /** The kind of fault that a fatal error proves, if any. */
 export function classifyFailure(error: unknown): DataFault["kind"] | undefined {
   if (error instanceof RaftError && error.code === "commitBeyondLog") return "log";
+  if (error instanceof RaftError && error.code === "committedConflict") return "conflict";
   return isStoreDamage(error) ? "damaged" : undefined;
 }
 

@@ -90,7 +90,7 @@ export class DataGuard {
   explain(error: unknown): unknown {
     const { isAutomatic, fault: previous } = this.#deps.repair.deps;
     const kind = classifyFailure(error);
-    if (kind === undefined || !isAutomatic) return error;
+    if (kind === undefined || (!isAutomatic && kind !== "conflict")) return error;
     const cause = describeDamage(error);
     // Damage that the last start could not find would otherwise restart the member for ever.
     const isRepeated = cause === previous?.cause && !isUnreadable(error);
@@ -208,6 +208,7 @@ export class DataGuard {
       ...this.#surveyor,
       state,
       catchUp: async () => barrier.wait(),
+      writeEntry: () => this.#requestAlarm(AlarmAction.GET),
     });
     if (result.kind === "unknown") return;
     state.metrics.etcd_server_data_checks_total.labels("comparison").inc();

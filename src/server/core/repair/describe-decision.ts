@@ -2,6 +2,7 @@
 import { dirname } from "node:path";
 import { type DataCondition, humanBytes, shellQuote } from "../../../platform/base/index.ts";
 import type { MemberDirs } from "../options/member-deps.ts";
+import type { DataFault } from "./data-fault.ts";
 import type { LocalFacts, Obstacle, Remedy } from "./facts.ts";
 import { consentPath, historyPath } from "./repair-journal.ts";
 import { formatNames } from "./survey.ts";
@@ -10,7 +11,8 @@ export type DataStatus = Omit<DataCondition, "repairs">;
 
 export const restoreRemedy = "restore a backup: etcdctl restore --latest";
 
-interface RemedyContext extends Pick<LocalFacts, "others"> {
+interface RemedyContext {
+  readonly others: DataFault["peers"];
   readonly name: string;
   readonly dirs: MemberDirs;
 }
@@ -38,16 +40,21 @@ export function describeObstacle(
 }
 
 export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
-  const { name, dirs, others } = context;
+  const { name, dirs } = context;
   switch (remedy.kind) {
     case "text":
       return remedy.text;
     case "restart":
       return "rebuild its backend: systemctl restart etcd";
-    case "replace": {
-      const endpoints = others.flatMap(({ clientUrls }) => clientUrls).join() || "<client URL of another member>";
-      return `replace the member: systemctl stop etcd && etcdctl init --replace ${name} --endpoints ${endpoints}`;
-    }
+    case "replace":
+      return `replace the member: systemctl stop etcd && ${formatReplaceCommand(context)}`;
+    case "choose-history":
+      return [
+        `save its writes, which may exist nowhere else: on ${name}, run: ${formatSalvageCommand(dirs, "newer.db")}`,
+        `then, to keep the majority's history, run there: ${formatReplaceCommand(context)}`,
+        `or, to keep this member's and drop what the others have written since, run there: etcdctl restore newer.db`,
+        `and on each other member: etcdctl restore --like ${name}`,
+      ].join("; ");
     case "replace-or-salvage":
       return `if other members have a quorum, ${formatRemedy({ kind: "replace" }, context)}; otherwise ${formatRemedy({ kind: "salvage", at: undefined }, context)}`;
     case "allow-repairs":
@@ -74,8 +81,17 @@ function formatSalvage({ at }: Remedy & { readonly kind: "salvage" }, { name, di
   // Only the member itself knows its directories.
   if (at !== undefined)
     return `${intent}: on ${formatNames([at])}, run the command that "systemctl status etcd" shows there`;
-  const member = dirname(dirs.snap);
   const note = others.length === 0 ? "" : " (if members are lost, name the remaining ones with --initial-cluster)";
+  return `${intent}: on ${name}, run: ${formatSalvageCommand(dirs, "salvaged.db")} && etcdctl restore salvaged.db${note}`;
+}
+
+function formatSalvageCommand(dirs: MemberDirs, file: string): string {
+  const member = dirname(dirs.snap);
   const walFlag = dirs.wal === `${member}/wal` ? "" : ` --wal-dir ${shellQuote(dirs.wal)}`;
-  return `${intent}: on ${name}, run: systemctl stop etcd && etcdutl snapshot salvage ${shellQuote(dirname(member))} salvaged.db${walFlag} && etcdctl restore salvaged.db${note}`;
+  return `systemctl stop etcd && etcdutl snapshot salvage ${shellQuote(dirname(member))} ${file}${walFlag}`;
+}
+
+function formatReplaceCommand({ name, others }: RemedyContext): string {
+  const endpoints = others.flatMap(({ clientUrls = [] }) => clientUrls).join() || "<client URL of another member>";
+  return `etcdctl init --replace ${name} --endpoints ${endpoints}`;
 }

@@ -123,6 +123,7 @@ export type LogStep =
 export type Remedy =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "restart" | "replace" | "replace-or-salvage" | "allow-repairs" | "enable-repair" | "doctor" }
+  | { readonly kind: "choose-history" }
   | { readonly kind: "free-space"; readonly bytes: number }
   | { readonly kind: "start"; readonly members: readonly ClusterMember[]; readonly otherwise: Remedy }
   | { readonly kind: "accept-loss"; readonly index: number }

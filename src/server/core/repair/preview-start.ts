@@ -1,3 +1,4 @@
+import { findConflict } from "./conflict.ts";
 import { decide } from "./decide.ts";
 import { describeFaults, describeObstacle } from "./describe-decision.ts";
 import type { Facts } from "./facts.ts";
@@ -16,6 +17,8 @@ export async function previewStart(
   deps: DataPlace &
     Pick<Facts, "isAutomatic" | "forcedBy"> & { readonly name: string; readonly expected: Facts["others"] },
 ): Promise<Preview> {
+  const conflict = deps.forcedBy === undefined ? await findConflict(deps) : undefined;
+  if (conflict !== undefined) return { kind: "wait", ...conflict };
   const journal = new RepairJournal(deps);
   await journal.load();
   if (journal.pending?.install !== undefined)

@@ -1,6 +1,7 @@
 // Makes a data directory fit for a start: inspects it, decides, and acts, until there is nothing left to do.
 import { parseHexId, sleep } from "../../../platform/base/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
+import { conflictMarker, findConflict } from "../repair/conflict.ts";
 import type { DataFault } from "../repair/data-fault.ts";
 import { decide } from "../repair/decide.ts";
 import { type DataStatus, describeFaults, describeObstacle } from "../repair/describe-decision.ts";
@@ -42,6 +43,7 @@ export async function repairData(deps: RepairDataDeps): Promise<FoundLog> {
   const { clock } = repair.deps;
   let { fault } = deps;
   if (fault !== undefined) await recordFault(repair, fault);
+  await awaitChoice(deps);
   let waiting = { remedy: "", sinceMs: 0 };
   let round: Round | undefined;
   for (;;) {
@@ -63,6 +65,15 @@ export async function repairData(deps: RepairDataDeps): Promise<FoundLog> {
     const isEarly = status.state === "repairing" && waitedMs < remedyDelayMs;
     repair.delay(isEarly ? { ...status, remedy: "" } : status);
     await sleep(clock, Math.min(retryMsMin + waitedMs, startRetryMsMax));
+  }
+}
+
+/** Waits until an operator has ended a conflict with the leader's log. A forced start chooses this member's history. */
+async function awaitChoice({ repair, forcedBy }: RepairDataDeps): Promise<void> {
+  if (forcedBy !== undefined) await conflictMarker(repair.deps).remove();
+  for (let status = await findConflict(repair.deps); status !== undefined; status = await findConflict(repair.deps)) {
+    repair.delay(status);
+    await sleep(repair.deps.clock, startRetryMsMax);
   }
 }
 
@@ -89,6 +100,7 @@ function formatRefusal({ detail, remedy }: DataStatus): string {
 
 /** Damage is not recorded: each start verifies it again, and so withdraws a wrong verdict. */
 async function recordFault(repair: Repair, { kind, cause, peers }: DataFault): Promise<void> {
+  if (kind === "conflict") return conflictMarker(repair.deps).write({ cause, peers });
   repair.delay({ state: "repairing", detail: `repairing its data: ${cause}`, remedy: "" });
   if (kind === "damaged") return;
   const isDiverged = kind === "diverged";
