@@ -17,7 +17,7 @@ const diskRemedy = ({ isCpuStarved }: { isCpuStarved?: boolean }): string =>
     ? "first fix its wait for a CPU, which is part of this time; the disk may be fast enough"
     : "use a faster disk (SSD) dedicated to etcd; a slow disk delays every write and causes leader elections";
 const backupRemedy = (unit: string): string =>
-  `run systemctl enable --now ${unit}.timer && systemctl start ${unit}; without systemd, run etcdctl backup daily`;
+  `run systemctl enable --now ${unit}.timer && systemctl start ${unit}; without systemd, schedule a daily run of etcdctl backup`;
 
 /** A p99 is null if it exceeds the largest bucket of its histogram. */
 function formatP99(p99Ms: number | null): string {
@@ -84,12 +84,12 @@ export const doctorCatalog = {
     severity: "warning",
     text: formatSize(p),
     remedy:
-      "run etcdctl compaction <revision> (upstream members also need etcdctl defrag), set --auto-compaction-retention, or raise --quota-backend-bytes; etcdctl du --history shows the usage by prefix",
+      "run etcdctl compaction --physical <revision> with the Revision from etcdctl endpoint status -w fields, then etcdctl defrag --cluster if any member runs upstream etcd; or set --auto-compaction-retention, or raise --quota-backend-bytes; etcdctl du --history shows the usage by prefix",
   }),
   "database-fragmented": (p: { sizeBytes: number; quotaBytes: number; freeBytes: number }) => ({
     severity: "note",
     text: `${formatSize(p)}; ${humanBytes(p.freeBytes)} of that is free space`,
-    remedy: "run etcdctl defrag on one member at a time to reclaim it",
+    remedy: "to reclaim it, run etcdctl defrag --cluster, which blocks one member at a time",
   }),
   "wal-fsync-ok": (p: { p99Ms: number }) => ({ severity: "fine", text: `WAL fsync p99 is ${p.p99Ms} ms` }),
   "wal-fsync-slow": (p: { p99Ms: number | null; limitMs: number; isCpuStarved?: boolean }) => ({
@@ -146,12 +146,13 @@ export const doctorCatalog = {
   "settings-peer-urls-differ": (p: { setting: string; urls: readonly string[]; listed: readonly string[] }) => ({
     severity: "warning",
     text: `${p.setting} is ${p.urls.join()}, but the other members connect to ${p.listed.join()}`,
-    remedy: "before the next restart, correct the setting, or the member's URLs with etcdctl member update",
+    remedy:
+      "before the next restart, correct the setting, or the member's URLs with etcdctl member update ID --peer-urls URLS",
   }),
   "tls-verification-disabled": () => ({
     severity: "warning",
     text: "server certificates are not verified (--insecure-skip-tls-verify): anyone can impersonate a server",
-    remedy: "use --cacert",
+    remedy: "use --cacert instead",
   }),
   "backup-recent": (p: { path: string; ageHours: number }) => ({
     severity: "fine",
@@ -185,7 +186,7 @@ export const doctorCatalog = {
   "backup-not-configured": (p: { setting: string }) => ({
     severity: "note",
     text: "none found on this machine",
-    remedy: `enable daily backups with systemctl enable --now etcd-backup.timer, or specify their location with ${p.setting}`,
+    remedy: `enable daily backups with systemctl enable --now etcd-backup.timer && systemctl start etcd-backup, or specify their location with ${p.setting}`,
   }),
   "backup-unreadable": (p: { reason: string; setting: string }) => ({
     severity: "note",
@@ -244,7 +245,7 @@ export const doctorCatalog = {
   "voters-single": () => ({
     severity: "note",
     text: "only one member: if it fails, the cluster is unavailable",
-    remedy: "add two members (etcdctl cluster grow) to tolerate a failure",
+    remedy: "add two members (etcdctl cluster grow NAME=ADDRESS,NAME=ADDRESS) to tolerate a failure",
   }),
   "voters-even": (p: { voters: number; tolerated: number }) => ({
     severity: "warning",
@@ -259,7 +260,7 @@ export const doctorCatalog = {
   "member-unstarted": (p: { memberId: string; peerUrls: readonly string[] }) => ({
     severity: "warning",
     text: `member ${p.memberId} (${p.peerUrls.join(", ")}) was added and never started`,
-    remedy: `start it, or remove it: etcdctl member remove ${p.memberId}`,
+    remedy: `start it, or remove it, which needs a quorum: etcdctl member remove ${p.memberId}`,
   }),
   "members-not-queried": (p: { skipped: number; members: number }) => ({
     severity: "note",
@@ -275,7 +276,7 @@ export const doctorCatalog = {
     severity: "problem",
     text: `its data differs from that of the majority (${p.peers.join(", ")}) at revision ${p.revision}`,
     remedy:
-      "with ETCD_AUTO_REPAIR=true, it repairs itself at its next data check; otherwise stop it, disarm a CORRUPT alarm, and replace it with etcdctl init --replace",
+      "with ETCD_AUTO_REPAIR=true and data checks enabled, it repairs itself at its next check; otherwise run systemctl stop etcd on its machine, etcdctl alarm disarm on another, and then etcdctl init --replace NAME --endpoints URL on its machine, with its name and another member's client URL",
   }),
   "hashes-disputed": (p: Comparison) => ({
     severity: "problem",
