@@ -78,6 +78,8 @@ export const doctorMeanings = {
   "member-cloned": "The member rejects a second process with the ID of `peer`, which connects from `address`",
   "peer-urls-dead": "The member is connected to `peers`, but new connections to one of their peer URLs fail",
   "peers-unreachable": "The member cannot reach `peers`",
+  "renewal-blocked":
+    "The member cannot renew its certificates; `reason` is `no-ca`, `other-ca`, `revoked`, `failing` or `unreplaceable`",
   "proxies-cloned": "Each of that many `certificates` is used by several running proxies",
   "proxy-cluster-differs": "The proxy follows another cluster than its settings name",
   "proxy-no-leader": "None of the proxy's members has a leader",

@@ -57,7 +57,18 @@ export class CaFile {
   }
 
   async write(state: CaState): Promise<void> {
-    await this.place.writer.write(this.path, `${JSON.stringify(state, undefined, 2)}\n`, 0o600);
+    await this.#writeTo(this.path, state);
+  }
+
+  /** @returns the path of the file, which nothing reads */
+  async writeAside(state: CaState, now: Date): Promise<string> {
+    const path = `${this.path}.before-${now.toISOString().replace(/[-:]|\.\d+/g, "")}`;
+    await this.#writeTo(path, state);
+    return path;
+  }
+
+  async #writeTo(path: string, state: CaState): Promise<void> {
+    await this.place.writer.write(path, `${JSON.stringify(state, undefined, 2)}\n`, 0o600);
   }
 
   async lock(): Promise<void> {

@@ -276,6 +276,14 @@ export class Ca {
     await this.#save(mergeCaStates(this.#state, other));
   }
 
+  /** Continues with another CA's state. @returns the path of the file that keeps the present one */
+  async replace(other: CaState): Promise<string> {
+    const path = await this.#file.writeAside(this.#state, this.#now);
+    await this.#file.write(other);
+    this.#state = other;
+    return path;
+  }
+
   /** Creates a second CA, which does not sign yet. */
   async introduceNext(): Promise<void> {
     await this.#save({ ...this.#state, next: await createSigner(this.#now), step: this.step + 1 });

@@ -52,6 +52,29 @@ function adviseOnCorruption({ unchecked }: { unchecked?: readonly string[] }): s
 const afreshRemedy =
   "correct the setting; or, to start afresh without its data, stop etcd, move its data directory away, and start it";
 
+const reissueRemedy =
+  "on a member that has the cluster's CA, run etcdctl certs issue member NAME=ADDRESS for this one, and copy the files as it prints";
+
+const renewalObstacles = {
+  "no-ca": {
+    text: "it has no copy of the CA",
+    remedy:
+      "start a member that has pki/authority.json, or restore that file; without a shared CA, unset ETCD_AUTO_RENEW_CERTS",
+  },
+  "other-ca": { text: "its certificate is not from the CA in its authority.json", remedy: reissueRemedy },
+  revoked: { text: "its certificate is revoked", remedy: reissueRemedy },
+  failing: {
+    text: "its last attempt failed",
+    remedy: `fix the error that its log has as "cannot renew the certificates", and ${restartRemedy}`,
+  },
+  unreplaceable: {
+    text: "its TLS files are not set, or are systemd credentials",
+    remedy: "unset ETCD_AUTO_RENEW_CERTS, and renew them with etcdctl certs renew or your own CA",
+  },
+} as const;
+
+export type RenewalObstacle = keyof typeof renewalObstacles;
+
 export const mismatchCatalog = {
   "role-differs": (p: { actual: "member" | "proxy" }) => ({
     severity: "warning",
@@ -152,6 +175,10 @@ export const memberConditionCatalog = {
     text: `${p.certificates} of the proxies' certificates ${p.certificates === 1 ? "is" : "are"} in use on several hosts`,
     remedy: "find the hosts with etcdctl cluster proxies, and give each its own name with etcdctl cluster add-proxy",
   }),
+  "renewal-blocked": (p: { reason: RenewalObstacle }) => {
+    const { text, remedy } = renewalObstacles[p.reason] ?? renewalObstacles.failing;
+    return { severity: "warning", text: `cannot renew its certificates: ${text}`, remedy };
+  },
   "certificate-expiring": certificateExpiryCatalog["certificate-expiring"],
   "certificate-expired": certificateExpiryCatalog["certificate-expired"],
 } satisfies FindingCatalog;

@@ -5,6 +5,9 @@ export const pollIntervalMs = 600;
 export const retryMinMs = 1_000;
 export const retryMaxMs = 3_600_000;
 
+/** A member that cannot renew reports that after this time. A new one gets the CA from the others within seconds. */
+export const obstacleGraceMs = 10_000;
+
 /** A member compares its copy of the CA with those of the other members after each change, and at this interval. */
 export const compareIntervalMs = 60_000;
 /** The delay before the CA is sent again to a member after a failed request. */

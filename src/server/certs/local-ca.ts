@@ -119,19 +119,29 @@ export class LocalCa {
 
   /**
    * Merges another member's copy of the CA. The copy is authentic if it contains the key of a CA that this member
-   * trusts.
+   * trusts. A member that has missed a rotation and got new files does not know that CA yet. It then replaces its own
+   * copy, if it no longer trusts the CA in that.
+   * @returns the path of the replaced copy, if there is one
    * @throws {Error} for a copy of another CA, or of one that a rotation has retired
    */
-  async merge(text: string): Promise<void> {
+  async merge(text: string): Promise<string | undefined> {
     const copy = parseCaState(text);
     const signer = [new X509Certificate(copy.signing.certificate)];
     const isTrusted = areAmong(await loadCertificates(this.#trustedCaFile), signer);
     if (!isTrusted && !areAmong(parseCertificates(this.#last?.trusted ?? ""), signer)) {
       throw new Error(`it is not among the CAs in ${this.#trustedCaFile}`);
     }
-    await this.use(async (ca) => {
-      if (!areAmong(parseCertificates(ca.trusted), signer)) throw new Error(`${this.path} holds another CA`);
+    return this.use(async (ca) => {
+      if (!areAmong(parseCertificates(ca.trusted), signer)) {
+        // The file may have changed while the CA was locked.
+        const trusted = await loadCertificates(this.#trustedCaFile);
+        const isNew = areAmong(trusted, signer) && !areAmong(ca.known, signer);
+        if (isNew && !areAmong(trusted, [ca.certificate])) return ca.replace(copy);
+        const isSuccessor = isNew && copy.former === ca.state.signing.certificate;
+        if (!isSuccessor) throw new Error(`${this.path} holds another CA`);
+      }
       await ca.merge(copy);
+      return undefined;
     }, copy);
   }
 }

@@ -6,7 +6,7 @@ import { FileWriter } from "../../admin/certs/file-writer.ts";
 import { listIdentities, listPaths } from "../../admin/certs/holder-files.ts";
 import { describeHost, type HostSettings, isReplaceable } from "../../admin/certs/host-settings.ts";
 import { memberSan } from "../../admin/certs/signing.ts";
-import { type Clock, errorMessage, formatHexId, type Logger } from "../../platform/base/index.ts";
+import { type Clock, errorMessage, formatHexId, type Logger, type RenewalObstacle } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { FileWatcher } from "../../platform/reload/index.ts";
 import { loadCertificateWriter } from "../../platform/tls/index.ts";
@@ -16,7 +16,7 @@ import { peerDialer, type SharedCaHandler } from "../peer/index.ts";
 import type { MemberTls } from "../service/index.ts";
 import { CaReplicator, type MergeResponse } from "./ca-replicator.ts";
 import { serveProxyCertificates } from "./certify-proxy.ts";
-import { pollIntervalMs, retryMaxMs, retryMinMs } from "./limits.ts";
+import { obstacleGraceMs, pollIntervalMs, retryMaxMs, retryMinMs } from "./limits.ts";
 import { LocalCa } from "./local-ca.ts";
 import { type RenewalResult, renewMember } from "./renew-member.ts";
 
@@ -42,6 +42,8 @@ export class MemberCerts {
   #last: RenewalResult | undefined;
   #isChanged = false;
   #isBusy = false;
+  /** When renewal was first impossible although this member had a leader, and so could get the CA. */
+  #blockedSinceMs: number | undefined;
   #retry: { readonly atMs: number; readonly pauseMs: number; readonly error: string } | undefined;
 
   /** Replaces unusable certificates first. If the files cannot be replaced, it warns and returns undefined. */
@@ -75,7 +77,8 @@ export class MemberCerts {
     this.#ca = ca;
     this.#deps = deps;
     const merge = async (copy: string): Promise<string> => {
-      await ca.merge(copy);
+      const path = await ca.merge(copy);
+      if (path !== undefined) deps.logger.warn("took the cluster's CA, and kept the previous one aside", { path });
       this.#isChanged = true;
       return JSON.stringify({ revokedMachines: ca.last!.state.revokedMachines ?? {} } satisfies MergeResponse);
     };
@@ -110,6 +113,17 @@ export class MemberCerts {
     return this.#ca.trustDigest;
   }
 
+  /** Why this member's certificate will not be renewed, if that has lasted. */
+  get obstacle(): RenewalObstacle | undefined {
+    const nowMs = this.#deps.clock.monotonicMs();
+    return nowMs - (this.#blockedSinceMs ?? nowMs) < obstacleGraceMs ? undefined : this.#findObstacle();
+  }
+
+  #findObstacle(): RenewalObstacle | undefined {
+    if (this.#retry !== undefined) return "failing";
+    return this.#last === undefined ? "no-ca" : this.#last.obstacle;
+  }
+
   get #hasLeader(): boolean {
     return (this.#running?.member.raft.leader ?? 0n) !== 0n;
   }
@@ -120,6 +134,8 @@ export class MemberCerts {
       this.#retry === undefined
         ? this.#isChanged || this.#last?.isDue(clock.wallMs(), this.#hasLeader) === true
         : clock.monotonicMs() >= this.#retry.atMs;
+    if (this.#findObstacle() === undefined) this.#blockedSinceMs = undefined;
+    else if (this.#hasLeader) this.#blockedSinceMs ??= clock.monotonicMs();
     if (isDue && !this.#isBusy) await this.#renew();
   }
 

@@ -35,6 +35,8 @@ export interface RenewalResult {
   readonly renewed: X509Certificate | undefined;
   /** What the operator has to correct. */
   readonly problems: readonly string[];
+  /** Why the member's own certificate is not renewed at all. */
+  readonly obstacle?: "other-ca" | "revoked";
   /** Whether another renewal is due at this time, assuming that no file has changed. */
   isDue(nowMs: number, hasLeader: boolean): boolean;
 }
@@ -52,11 +54,13 @@ export async function renewMember(ca: Ca, { host, nowMs, hasLeader }: RenewalOpt
   const { files } = host;
   const [own] = await loadCertificates(files.pairs[0]!.cert);
   const issuer = findIssuer(ca.known, own);
-  if (own === undefined || issuer === undefined) return idle(`${files.pairs[0]!.cert} was not issued by ${ca.path}`);
+  if (own === undefined || issuer === undefined)
+    return idle("other-ca", `${files.pairs[0]!.cert} was not issued by ${ca.path}`);
   const problems: string[] = [];
   const replaceable = await selectReplaceable(files, ca, problems);
   const written = await writeTrust(ca.place.writer, replaceable, ca);
-  if (ca.isRevoked(own, findMachineId(own))) return { ...idle("this machine's certificate is revoked"), written };
+  if (ca.isRevoked(own, findMachineId(own)))
+    return { ...idle("revoked", "this machine's certificate is revoked"), written };
   const signing = ca.certificate;
   const slots = await loadSlots({ ...host, files: { ...files, pairs: replaceable.pairs } }, own);
   const isDue = ({ certificate, holder }: Slot, atMs: number, mayRenew: boolean) => {
@@ -87,8 +91,8 @@ export async function renewMember(ca: Ca, { host, nowMs, hasLeader }: RenewalOpt
   };
 }
 
-function idle(problem: string): RenewalResult {
-  return { written: [], renewed: undefined, problems: [problem], isDue: () => false };
+function idle(obstacle: "other-ca" | "revoked", problem: string): RenewalResult {
+  return { written: [], renewed: undefined, problems: [problem], obstacle, isDue: () => false };
 }
 
 /** Leaves out files that belong to another CA and adds them to `problems`, so that the rest can still be renewed. */

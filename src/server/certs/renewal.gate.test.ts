@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { appendFile, mkdtemp, readFile, rm } from "node:fs/promises";
+import { appendFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { Ca, renewalsPerDayMax } from "../../admin/certs/ca.ts";
-import { type KeyPair, listRecords } from "../../admin/certs/ca-state.ts";
+import { type CaState, formatTrusted, type KeyPair, listRecords } from "../../admin/certs/ca-state.ts";
 import { FileWriter } from "../../admin/certs/file-writer.ts";
 import { filesIn, loadCertificates, writePairs, writeTrust } from "../../admin/certs/holder-files.ts";
 import { createMachineId } from "../../admin/certs/machine-id.ts";
@@ -102,6 +102,52 @@ test("a copy is accepted only with the key of a trusted CA", async (t) => {
   const forged = { ...own, signing: { ...own.signing, key: other.signing.key }, next: other.signing, step: 9 };
   await assert.rejects(local.merge(JSON.stringify(forged)), /the key does not match/);
   assert.deepEqual((await local.use(async (ca) => ca.state))!, own);
+});
+
+/** Rotates a copy of the member's CA elsewhere. @returns the state after each step */
+async function rotateElsewhere(t: TestContext, state: CaState): Promise<CaState[]> {
+  const { local } = await createMember(t);
+  await writeFile(local.path, JSON.stringify(state));
+  const states = [];
+  for (const step of ["introduceNext", "useNext", "dropFormer"] as const) {
+    states.push((await local.use((ca) => ca[step]().then(() => ca.state)))!);
+  }
+  return states;
+}
+
+test("a member that missed a rotation takes the cluster's CA once it has new files, and never goes back", async (t) => {
+  const { files, local, renew } = await createMember(t);
+  await renew(true);
+  const old = local.last!.state;
+  const rotated = (await rotateElsewhere(t, old))[2]!;
+  await assert.rejects(local.merge(JSON.stringify(rotated)), /not among the CAs/);
+  await writeFile(files.caBundle[0]!, formatTrusted(rotated));
+  const aside = await local.merge(JSON.stringify(rotated));
+  assert.deepEqual([JSON.parse(await readFile(aside!, "utf8")), local.last!.state], [old, rotated]);
+  assert.equal(await local.merge(JSON.stringify(rotated)), undefined);
+  await writeFile(files.caBundle[0]!, formatTrusted(old));
+  await assert.rejects(local.merge(JSON.stringify(old)), /holds another CA/);
+});
+
+test("a member that returns with new files before the last step of a rotation merges its copy", async (t) => {
+  const { files, local, renew } = await createMember(t);
+  await renew(true);
+  const replaced = (await rotateElsewhere(t, local.last!.state))[1]!;
+  await writeFile(files.caBundle[0]!, formatTrusted(replaced));
+  assert.equal(await local.merge(JSON.stringify(replaced)), undefined);
+  assert.equal(local.last!.trusted, formatTrusted(replaced));
+});
+
+test("a member that trusts an unrelated CA keeps its own as long as it trusts that too", async (t) => {
+  const [{ files, local, renew }, stranger] = [await createMember(t), await createMember(t)];
+  await Promise.all([renew(true), stranger.renew(true)]);
+  const other = stranger.local.last!.state;
+  await appendFile(files.caBundle[0]!, other.signing.certificate);
+  await assert.rejects(local.merge(JSON.stringify(other)), /holds another CA/);
+  assert.equal((await renew(true)).obstacle, undefined);
+  await writeFile(files.caBundle[0]!, other.signing.certificate);
+  assert.ok(await local.merge(JSON.stringify(other)));
+  assert.equal((await renew(true)).obstacle, "other-ca");
 });
 
 test("a member certifies a proxy, but nobody else, and not without limit", async (t) => {

@@ -223,6 +223,7 @@ async function serveClients(parts: MemberParts): Promise<void> {
     probes,
     readMachine,
     listMismatches: () => listMemberMismatches(settings, member),
+    findRenewalObstacle: () => (settings.autoRenewCerts && certs === undefined ? "unreplaceable" : certs?.obstacle),
     countClonedProxies: () => listeners.proxyContacts.countCloned(),
   });
   const status = { member, tls, conditions, isReady: () => !lifecycle.isStarting() };

@@ -45,6 +45,26 @@ function adviseRenewal({ setting, holder, isCa }: DoctorParams["certificate-vali
   return `请更新证书：在其机器上运行 etcdctl certs ${command}；如果 CA 在别处，请替换该文件`;
 }
 
+const reissueRemedy = "请在持有集群 CA 的成员上为它运行 etcdctl certs issue member NAME=ADDRESS，并按输出复制文件";
+
+const renewalObstacles = {
+  "no-ca": {
+    text: "它没有 CA 的副本",
+    remedy:
+      "请启动一个持有 pki/authority.json 的成员，或恢复该文件；如果没有共享的 CA，请取消设置 ETCD_AUTO_RENEW_CERTS",
+  },
+  "other-ca": { text: "其证书不是由它的 authority.json 中的 CA 签发的", remedy: reissueRemedy },
+  revoked: { text: "其证书已被吊销", remedy: reissueRemedy },
+  failing: {
+    text: "上一次尝试失败",
+    remedy: '请修复其日志中 "cannot renew the certificates" 所述的错误，并在其机器上运行 systemctl restart etcd',
+  },
+  unreplaceable: {
+    text: "其 TLS 文件未设置，或是 systemd 凭据",
+    remedy: "请取消设置 ETCD_AUTO_RENEW_CERTS，并用 etcdctl certs renew 或您自己的 CA 更新证书",
+  },
+};
+
 function adviseOnCorruption({ unchecked }: DoctorParams["alarm-corrupt"]): string {
   if (unchecked === undefined)
     return "请先修复 etcdctl doctor --cluster 指出数据有问题的成员，然后运行 etcdctl alarm disarm";
@@ -146,6 +166,10 @@ const translations: Translations = {
   "restart-pending": (p) => ({
     text: `运行的版本为 ${p.running}，但已安装 ${p.installed ?? "另一个程序文件"}`,
     remedy: `请在其他成员健康时，${restartRemedy}`,
+  }),
+  "renewal-blocked": (p) => ({
+    text: `无法更新其证书：${renewalObstacles[p.reason].text}`,
+    remedy: renewalObstacles[p.reason].remedy,
   }),
   "proxies-cloned": (p) => ({
     text: `有 ${p.certificates} 个代理证书同时被多台主机使用`,

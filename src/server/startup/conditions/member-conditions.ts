@@ -10,6 +10,7 @@ import {
   listDataConditions,
   type MonotonicMs,
   memberConditionCatalog,
+  type RenewalObstacle,
   sortBySeverity,
 } from "../../../platform/base/index.ts";
 import { type EtcdMetrics, exportConditions } from "../../../platform/host/index.ts";
@@ -42,6 +43,7 @@ interface ConditionSources {
   readonly metrics: EtcdMetrics;
   readonly probes: Pick<PeerComparison, "list">;
   countClonedProxies?(): number;
+  findRenewalObstacle?(): RenewalObstacle | undefined;
   listMismatches?(): Finding[];
   readMachine(): Promise<MachineFacts>;
 }
@@ -68,6 +70,7 @@ export class MemberConditions {
     const { installed } = this.#machine;
     const running = applianceVersion;
     const certificates = this.#sources.countClonedProxies?.() ?? 0;
+    const reason = this.#sources.findRenewalObstacle?.();
     return sortBySeverity([
       ...listDataConditions(name, member.status.dataCondition),
       ...(this.#sources.listMismatches?.() ?? []),
@@ -75,6 +78,7 @@ export class MemberConditions {
       ...this.#examineAlarms(),
       ...this.#examineNetwork(),
       ...this.#examineCertificates(),
+      ...(reason === undefined ? [] : [createCondition("renewal-blocked", name, { reason })]),
       ...probes.list(name, member.status.peers),
       ...(certificates === 0 ? [] : [createCondition("proxies-cloned", name, { certificates })]),
       ...(installed === running ? [] : [createCondition("restart-pending", name, { running, installed })]),
