@@ -23,7 +23,8 @@ function formatWarning({ message, fields }: { message: string; fields: Readonly<
 
 function listenRemedy(errno: string): string {
   if (errno === "EADDRINUSE") return "stop the process that listens there (ss -ltnp), or choose another port";
-  if (errno === "EADDRNOTAVAIL") return "use an address of this machine (ip -brief address)";
+  if (errno === "EADDRNOTAVAIL")
+    return "use an address of this machine (ip -brief address); if a member with data has a new address, run etcdctl cluster move --offline";
   return "use an address of this machine and a port above 1023";
 }
 

@@ -42,7 +42,7 @@ import { maintainPeersFile } from "./peers-file.ts";
 import { reportStatus, statusLine } from "./report-status.ts";
 import { requireLogins, rootPasswordVariable } from "./require-logins.ts";
 import { takeInheritedFault } from "./restart-for-repair.ts";
-import { warnReaddressed } from "./warn-readdressed.ts";
+import { adviseMove, warnReaddressed } from "./warn-readdressed.ts";
 import { watchEventLoop } from "./watch-event-loop.ts";
 
 /** How long running calls may take to finish when the member stops. */
@@ -151,7 +151,9 @@ async function openParts(resolution: RunResolution, parts: ProcessParts) {
   if (isNew) notify.status([...tls.listInvalidCertificates(), "looking for the cluster"].join(", "));
   const routes = tls.peerRoutes;
   const found = isNew ? await findClusterFor(resolution, { clock, logger, routes }) : undefined;
-  const listeners = await Listeners.bind(settings, { clock, logger, metrics: metrics.etcd });
+  const listeners = await Listeners.bind(settings, { clock, logger, metrics: metrics.etcd }).catch((error: unknown) => {
+    throw isNew ? error : adviseMove(error, settings.name);
+  });
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
   const probes = new PeerComparison(listTraits(settings), clock);

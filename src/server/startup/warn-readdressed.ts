@@ -1,4 +1,5 @@
 import type { Logger } from "../../platform/base/index.ts";
+import { ListenError } from "../../platform/host/index.ts";
 import type { ClusterMember } from "../core/index.ts";
 
 interface OwnAddresses {
@@ -24,4 +25,12 @@ export function warnReaddressed(own: OwnAddresses, logger: Logger): void {
     recorded,
     advice: `etcdctl member update ${id} --peer-urls=${advertised.join(",")}`,
   });
+}
+
+/** Adds the remedy for a member with data whose address is gone. The others would not learn of a changed setting. */
+export function adviseMove(error: unknown, name: string): unknown {
+  if (!(error instanceof ListenError) || error.code !== "EADDRNOTAVAIL") return error;
+  const command = `etcdctl cluster move --offline ${name}=NEW-ADDRESS`;
+  const advice = `if its address has changed, run ${command}, and list any other moved members too`;
+  return new ListenError(`${error.message}; ${advice}`, error.code);
 }
