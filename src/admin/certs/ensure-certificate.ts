@@ -5,6 +5,7 @@ import { pathExists } from "../../platform/host/index.ts";
 import { invalidArgument } from "../error.ts";
 import { Ca, type HolderRecord } from "./ca.ts";
 import { Distributor, type Recipient } from "./distributor.ts";
+import { checkNotExpired } from "./expired-ca.ts";
 import { listPaths, loadCertificates } from "./holder-files.ts";
 import type { HostSettings } from "./host-settings.ts";
 import { createMachineId, loadMachineId, parseMachineName } from "./machine-id.ts";
@@ -32,6 +33,7 @@ interface IssueOptions {
 /** Keeps a certificate that is in place, has the right SANs and is not due for renewal. @throws {AdminError} */
 export async function ensureCertificate(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
   const { ca, distributor, now, isForced = false } = options;
+  checkNotExpired(ca, now);
   const holder = ca.issued.find(({ name, revokedAt }) => name === request.name && revokedAt === undefined);
   checkKind(request, holder?.kind);
   const isKept =
@@ -62,6 +64,7 @@ export async function checkRecipients(
 ): Promise<void> {
   const paths = { ...options, writeLog: { isDryRun: true, paths: new Set<string>() } };
   const ca = await Ca.open(await locateCa(paths), { now: options.now, ifMissing: "create" });
+  checkNotExpired(ca, options.now);
   const distributor = await Distributor.begin(ca, paths, options.host);
   const kinds = new Map(ca.holders.map(({ name, kind }) => [name, kind]));
   for (const recipient of recipients) {

@@ -1,4 +1,5 @@
 // Issues, renews and revokes certificates, rotates the CA, and writes the resulting files.
+import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { isOccupied } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
@@ -9,6 +10,7 @@ import { Ca, type HolderRecord } from "./ca.ts";
 import type { HolderKind } from "./ca-state.ts";
 import { Distributor, type Recipient } from "./distributor.ts";
 import { ensureCertificate, type HolderRequest, isDue } from "./ensure-certificate.ts";
+import { checkNotExpired, describeExpiry, isExpired, listStranded } from "./expired-ca.ts";
 import { normalizeHost } from "./host-names.ts";
 import { type HostSettings, readHostSettings, withLoopbackHosts } from "./host-settings.ts";
 import { queryUsage } from "./machines.ts";
@@ -32,7 +34,7 @@ interface RenewOptions {
 
 interface RotateOptions {
   readonly days: number;
-  /** Skips the check that all members have the files of the previous step. */
+  /** Skips the check that all members have the files of the previous step, and allows replacing an expired CA. */
   readonly force: boolean;
   /** The client URLs for checking the members. They default to the URLs of this machine's member. */
   readonly endpoints: readonly string[] | undefined;
@@ -46,6 +48,8 @@ export class CertManager {
   readonly #distributor: Distributor;
   readonly #now: Date;
   readonly #reporter: Reporter;
+  /** No member can be reached until the operator has copied the files. */
+  #hasReplacedCa = false;
 
   /** Locks the CA until `close`. */
   static async open(options: ManagerOptions): Promise<CertManager> {
@@ -78,6 +82,8 @@ export class CertManager {
   /** Waits until the other members have the changes of a shared CA. */
   async share(): Promise<void> {
     const settings = this.host?.settings;
+    if (isExpired(this.ca.certificate, this.#now)) return this.#reporter.warn(describeExpiry(this.ca, this.#now));
+    if (this.#hasReplacedCa) return;
     if (!this.ca.place.isShared || !settings?.autoRenewCerts || !(await this.#hasStarted())) return;
     await this.ca.whileUnlocked(() => awaitShared(this.ca, settings, this.#reporter));
   }
@@ -98,13 +104,17 @@ export class CertManager {
 
   /** This machine's member, and the others that do not renew themselves. Undefined if this machine has no member. */
   async listMembers(): Promise<readonly Omit<Recipient, "kind">[] | undefined> {
+    const others = await this.#listOtherMembers();
+    return others && [this.host!, ...others.filter(({ name }) => !this.ca.listConfirmedSteps().has(name))];
+  }
+
+  async #listOtherMembers(): Promise<readonly Omit<Recipient, "kind">[] | undefined> {
     if (this.host === undefined) return undefined;
     const known = (await this.#findMembers())?.map(({ name, peerUrls, clientUrls }) => {
       const hosts = [...peerUrls, ...clientUrls].map((url) => new URL(url).hostname).filter((host) => host !== "");
       return { name, hosts: withLoopbackHosts(hosts.map(normalizeHost)) };
     });
-    const others = (known ?? this.host.members).filter(({ name }) => name !== "" && name !== this.host!.name);
-    return [this.host, ...others.filter(({ name }) => !this.ca.listConfirmedSteps().has(name))];
+    return (known ?? this.host.members).filter(({ name }) => name !== "" && name !== this.host!.name);
   }
 
   /** Undefined before the first start of this machine's member. */
@@ -123,6 +133,7 @@ export class CertManager {
   }
 
   async renew({ names, all, days }: RenewOptions): Promise<void> {
+    checkNotExpired(this.ca, this.#now);
     const { holders } = this.ca;
     const chosen =
       names.length > 0
@@ -155,9 +166,11 @@ export class CertManager {
     await this.#distributeTrust(["member", "proxy"]);
   }
 
-  /** Runs the next of the three steps of a CA rotation. */
-  async rotateCa(options: RotateOptions): Promise<"unfinished" | "finished"> {
+  /** Runs the next of the three steps of a CA rotation, or all of them if the CA has expired. */
+  async rotateCa(options: RotateOptions): Promise<"unfinished" | "finished" | "replaced-expired"> {
     const { ca } = this;
+    if (!options.force) checkNotExpired(ca, this.#now);
+    else if (await this.#replaceExpired(options.days)) return "replaced-expired";
     switch (ca.rotation) {
       case "none":
         for (const holder of this.#dependents) await this.#distributor.check(holder);
@@ -194,6 +207,36 @@ export class CertManager {
     }
   }
 
+  /**
+   * The expired CA is dropped last. Until then its records are kept, so that an interrupted run can be repeated.
+   * @returns false if there is nothing to replace
+   */
+  async #replaceExpired(days: number): Promise<boolean> {
+    const { ca } = this;
+    const now = this.#now;
+    const isCaExpired = (): boolean => isExpired(ca.certificate, now);
+    const { former } = ca.state;
+    if (!isCaExpired() && (former === undefined || !isExpired(new X509Certificate(former), now))) return false;
+    const others = await this.#listOtherMembers();
+    const stranded = listStranded(ca, { now, members: others && [this.host!, ...others] });
+    if (!isCaExpired() && stranded.length === 0) return false;
+    const served = this.#dependents.filter(({ to }) => new Date(to) > now);
+    const holders = new Map([...served, ...stranded].map((holder) => [holder.name, holder]));
+    for (const holder of holders.values()) await this.#distributor.check(holder);
+    // A CA that an unfinished rotation has introduced may have expired too.
+    while (isCaExpired()) {
+      if (ca.rotation === "replaced") await ca.dropFormer();
+      if (ca.rotation === "none") await ca.introduceNext();
+      await ca.useNext();
+    }
+    this.#reporter.info("Replaced the expired CA. No machine can follow by itself, so all of them get new files");
+    for (const holder of holders.values()) await this.#renew(holder, days);
+    await ca.dropFormer();
+    for (const holder of holders.values()) await this.#distributor.writeTrust(holder);
+    this.#hasReplacedCa = true;
+    return true;
+  }
+
   async #issue(request: HolderRequest, { isForced }: { readonly isForced: boolean }): Promise<void> {
     const { ca } = this;
     if (request.days < 1) throw invalidArgument(`--days must be at least 1: ${request.days}`);
@@ -208,7 +251,7 @@ export class CertManager {
   }
 
   /** Also adds the host names that were configured since the certificate was issued. */
-  async #renew(holder: HolderRecord, days: number): Promise<void> {
+  async #renew(holder: Recipient, days: number): Promise<void> {
     const isLocal = this.#distributor.isLocal(holder);
     const hosts = isLocal ? [...new Set([...this.host!.hosts, ...holder.hosts])] : holder.hosts;
     await this.#issue({ name: holder.name, kind: holder.kind, hosts, days }, { isForced: true });

@@ -1,6 +1,12 @@
 // Lists certificates, how long they are valid, and what would fail.
 
-import { createFinding, examineCertificateExpiry, type Finding, sortBySeverity } from "../../platform/base/index.ts";
+import {
+  createFinding,
+  examineCertificateExpiry,
+  expiredCaRemedy,
+  type Finding,
+  sortBySeverity,
+} from "../../platform/base/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { isMachineId, parseSans } from "../../platform/tls/index.ts";
 import { checkMachine, tlsFileFlag } from "../check-conf.ts";
@@ -53,11 +59,15 @@ export async function inspectCertificates(
   const machines = (state === undefined ? [] : listMachines(state, await queryUsage(state, host)))
     .filter((one) => isMachineId(one.id) || one.state === "lost")
     .map(({ isConfirmed: _, ...facts }) => facts);
+  const isCaExpired = certificates.some(({ kind, end }) => kind === "authority" && end <= now);
   const findings = sortBySeverity([
     ...certificates.flatMap((one) => examine(one, now)),
     ...machines.filter((one) => one.state === "lost").map(({ id }) => createFinding("warning", id, lostMachine)),
     ...(host === undefined ? [] : await examineHost(host, options)),
-  ]).filter(({ severity }) => severity !== "fine");
+  ])
+    .filter(({ severity }) => severity !== "fine")
+    // Nothing can be renewed with an expired CA.
+    .map((one) => (isCaExpired && one.code === "certificate-expired" ? { ...one, remedy: expiredCaRemedy } : one));
   return { hasCa: state !== undefined, certificates, machines, findings };
 }
 

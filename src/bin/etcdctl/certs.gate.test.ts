@@ -1,7 +1,7 @@
 // The files and the output of `etcdctl certs`, without running members. test/server/tls has the tests with members.
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -31,13 +31,15 @@ async function machine(t: TestContext) {
   const file = join(directory, "etcd.conf");
   await writeFile(file, conf.replaceAll("PKI", join(directory, "pki")));
   const at = (...path: string[]) => join(directory, ...path);
+  const clock = { aheadDays: 0 };
   const run = async (...args: string[]) => {
-    const io = fakeIo();
+    const io = Object.assign(fakeIo(), { date: () => new Date(Date.now() + clock.aheadDays * dayMs) });
     const exitCode = await runEtcdctl(["certs", ...args, "--file", file], io);
     return { exitCode, stdout: io.stdoutText, stderr: io.stderrText };
   };
   return {
     at,
+    clock,
     run,
     /** @returns standard output */
     async certs(...args: string[]) {
@@ -292,4 +294,52 @@ test("step 3 of a rotation waits for this machine's member to renew itself, and 
   assert.deepEqual([checked.exitCode, checked.stdout], [1, ""]);
   assert.match(checked.stderr, /not all members are ready/);
   assert.match(await certs("rotate-ca", "--force"), /^Step 2 of 3, continued.*\nIssued a certificate for m1/);
+});
+
+const listIssued = (printed: string) =>
+  [...printed.matchAll(/^Issued a certificate for (\w+)/gm)].map(([, name]) => name);
+
+for (const flags of [[], ["--offline-ca"]]) {
+  for (const steps of [0, 1, 2]) {
+    test(`an expired CA is replaced at once, after ${steps} steps of a rotation and certs init ${flags}`, async (t) => {
+      const { certs, certificate, clock, run, trusted } = await machine(t);
+      await certs("init", ...flags);
+      await certs("issue", "member");
+      await certs("issue", "client", "alice", "mallory", "--days", "4000");
+      await certs("issue", "client", "brief");
+      await certs("revoke", "mallory");
+      clock.aheadDays = 400;
+      await certs("issue", "member");
+      for (let step = 0; step < steps; step++) await certs("rotate-ca", "--force", "--days", "4000");
+      clock.aheadDays = 4_100;
+      for (const command of ["renew", "renew alice", "issue member", "issue client bob", "rotate-ca"]) {
+        const { exitCode, stderr } = await run(...command.split(" "));
+        assert.match(stderr, /the CA expired on .* etcdctl certs rotate-ca --force/, command);
+        assert.notEqual(exitCode, 0);
+      }
+      const printed = await certs("rotate-ca", "--force");
+      assert.deepEqual(listIssued(printed), ["alice", "m1", "m2"]);
+      assert.match(printed, /ssh root@10\.0\.0\.2 /);
+      for (const path of ["pki/m1.crt", "ca/members/m2/pki/m2.crt", "ca/clients/alice/alice.crt"]) {
+        const [ca, ...more] = await trusted(path, "../ca.crt");
+        const { validToDate } = await certificate(path);
+        assert.ok((await certificate(path)).verify(ca!.publicKey) && more.length === 0, path);
+        assert.ok(validToDate.getTime() > Date.now() + 4_400 * dayMs, path);
+      }
+    });
+  }
+}
+
+test("the replacement of an expired CA is completed after an interruption", async (t) => {
+  const { at, certs, clock, run } = await machine(t);
+  await certs("init");
+  await certs("issue", "member");
+  await certs("issue", "client", "zoe", "--days", "4000");
+  await rm(at("ca/members/m2/pki/m2-admin.pem"));
+  await mkdir(at("ca/members/m2/pki/m2-admin.pem"));
+  clock.aheadDays = 4_000;
+  assert.match((await run("rotate-ca", "--force")).stderr, /cannot write .*m2-admin\.pem/);
+  await rm(at("ca/members/m2/pki/m2-admin.pem"), { recursive: true });
+  assert.deepEqual(listIssued(await certs("rotate-ca", "--force")).sort(), ["m1", "m2", "zoe"]);
+  assert.match(await certs("rotate-ca", "--force"), /^Step 1 of 3/);
 });

@@ -175,6 +175,9 @@ export async function rotateCa(invocation: CliInvocation): Promise<void> {
     const endpoints = findGivenEndpoints(flags);
     const state = await manager.rotateCa({ days: flags.number("days"), force: flags.bool("force"), endpoints });
     if (state === "finished") return [];
+    if (state === "replaced-expired") {
+      return ["etcdctl endpoint health --cluster    # when the files are in place, and upstream members are restarted"];
+    }
     const when = manager.pendingCopies().length === 0 ? "" : "    # when the files are in place everywhere";
     return [`${commandPrefix(flags)} rotate-ca${when}`];
   });

@@ -91,7 +91,12 @@ function subject({ file, setting = "--cert-file" }: Expiry): string {
   return setting === "--cert-file" ? "the certificate" : `the certificate in ${setting}`;
 }
 
-function adviseRenewal({ setting, holder, isCa }: Expiry): string {
+/** On several machines, the command would create several CAs. */
+export const expiredCaRemedy =
+  "if the clock is right, run etcdctl certs rotate-ca --force on only one machine that has the CA, and copy the files as it prints";
+
+function adviseRenewal({ setting, holder, isCa, daysLeft }: Expiry): string {
+  if (isCa && daysLeft < 0) return `${expiredCaRemedy}; or replace the file if the CA is elsewhere`;
   if (holder === undefined && isCa)
     return "renew it: run etcdctl certs rotate-ca on a member, or replace the file if the CA is elsewhere";
   if (holder === undefined) return "renew it";

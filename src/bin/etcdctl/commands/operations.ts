@@ -103,8 +103,18 @@ this machine, a running member, a name that several machines have, and an ID tha
       long: `The first run adds a new CA that is trusted together with the old one. The second reissues all certificates.
 The third removes the old CA and closes its connections. After each run, copy the files that it names. The next
 run checks that all members and proxies have followed.
+
+If the CA has expired, run it once with --force, on only one machine. It then takes all three steps, and names new
+files for every member, proxy and client.
 `,
-      flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
+      flags: [
+        daysFlag,
+        {
+          name: "force",
+          kind: "bool",
+          help: "does not check whether the members are ready, and replaces an expired CA",
+        },
+      ],
       load: async () => (await loadCerts()).rotateCa,
     },
     {

@@ -37,7 +37,9 @@ function certificate({ file, setting = "--cert-file" }: DoctorParams["certificat
   return setting === "--cert-file" ? "证书" : `${setting} 中的证书`;
 }
 
-function adviseRenewal({ setting, holder, isCa }: DoctorParams["certificate-valid"]): string {
+function adviseRenewal({ setting, holder, isCa, daysLeft }: DoctorParams["certificate-valid"]): string {
+  if (isCa && daysLeft < 0)
+    return "如果时钟正确，请只在一台持有 CA 的机器上运行 etcdctl certs rotate-ca --force，并按输出复制文件；如果 CA 在别处，请替换该文件";
   if (holder === undefined && isCa)
     return "请更新证书：在任一成员上运行 etcdctl certs rotate-ca；如果 CA 在别处，请替换该文件";
   if (holder === undefined) return "请更新证书";
