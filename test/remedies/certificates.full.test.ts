@@ -1,8 +1,10 @@
 // Goal: doctor's remedies for certificates work as printed.
 import assert from "node:assert/strict";
-import { copyFileSync } from "node:fs";
+import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
+import { awaitCurrentCertificates } from "../lifecycle/certificates.ts";
 import { dayMs } from "../lifecycle/site.ts";
+import { copyFiles } from "../support/copy-files.ts";
 import { addSettings, install } from "./installation.ts";
 
 test("remedies for certificates that do not renew themselves", async (t) => {
@@ -32,8 +34,29 @@ test("remedies for certificates that do not renew themselves", async (t) => {
   });
 });
 
-test("the remedy for a CA that expires", async (t) => {
-  const { site, m1, row } = await install(t);
+test("remedies for a cluster that shares its CA", async (t) => {
+  const { site, m1, m3, row } = await install(t);
+  const cluster = { flags: ["--cluster"] };
+
+  await row("renewal-blocked, by a damaged file", async () => {
+    await awaitCurrentCertificates(site);
+    writeFileSync(m3.host.at("pki/authority.json"), "damaged");
+    const found = await m1.awaitFinding("renewal-blocked", { ...cluster, says: /fix the error/ });
+    assert.match(m3.host.log.text, /cannot renew the certificates.*delete it/);
+    rmSync(m3.host.at("pki/authority.json"));
+    await found.run("systemctl", { on: m3 });
+    await awaitCurrentCertificates(site);
+    await found.awaitGone();
+  });
+
+  await row("renewal-blocked, by a revocation", async () => {
+    await m3.host.ctl("certs", "revoke", "m3", "--force");
+    const found = await m1.awaitFinding("renewal-blocked", { ...cluster, says: /certs issue/ });
+    const printed = await found.run("etcdctl", { fill: { "NAME=ADDRESS": `m3=${m3.host.address}` } });
+    await copyFiles(printed, { from: m1.host, to: [m3.host] });
+    await found.awaitGone();
+    await awaitCurrentCertificates(site);
+  });
 
   await row("certificate-expiring", async () => {
     const end = m1.host.certificate("ca.crt")!.validToDate.getTime();
@@ -43,7 +66,7 @@ test("the remedy for a CA that expires", async (t) => {
     for (const host of site.members) host.start();
     await site.waitUntilHealthy();
     await m1.host.ctl("cluster", "remove", "p1", "--yes");
-    const found = await m1.awaitFinding("certificate-expiring", { flags: ["--cluster"], says: /rotate-ca/ });
+    const found = await m1.awaitFinding("certificate-expiring", { ...cluster, says: /rotate-ca/ });
     let printed = await found.run("etcdctl certs");
     for (const step of [2, 3]) {
       printed = await m1.type(/^Next:\n +(.*)/m.exec(printed)![1]!);

@@ -11,7 +11,7 @@ import { commandTimeoutMs, type Host, hangTimeout } from "../support/hosts/host.
 import { ownCommand } from "../support/own-command.ts";
 
 /** Where a reader sees that a command ends and the sentence goes on. */
-const endOfCommand = /[;,] |\)| \(| (?:and|here|if|on|or|with)\b|$/;
+const endOfCommand = /[;,] |\)| \(| (?:and|for|here|if|on|or|with)\b|$/;
 
 export interface Typing {
   /** Values for the placeholders and omitted operands, by the text that they replace. */
