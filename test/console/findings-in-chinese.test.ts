@@ -26,7 +26,9 @@ const params = {
   clients: ["<client>"],
   clientBytes: [66],
   ...Object.fromEntries(
-    "member detail remedy peer value peerValue running installed holder".split(" ").map((name) => [name, `<${name}>`]),
+    "member detail remedy peer value peerValue running installed holder address"
+      .split(" ")
+      .map((name) => [name, `<${name}>`]),
   ),
   usedPercent: 95,
   fsyncMs: 400,
@@ -47,6 +49,7 @@ const params = {
 const variants: Record<string, object[]> = {
   "proxy-no-members": [undefined, "expired", "rejected", "unreachable"].map((reason) => ({ reason })),
   "role-differs": [{ actual: "member" }, { actual: "proxy" }],
+  "renewal-blocked": ["no-ca", "other-ca", "revoked", "failing", "unreplaceable"].map((reason) => ({ reason })),
 };
 const cases = (Object.keys(doctorCatalog) as (keyof DoctorParams)[]).flatMap((code) =>
   (variants[code] ?? [{}]).map((variant) => ({ code, variant })),
