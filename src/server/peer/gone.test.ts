@@ -1,8 +1,10 @@
 // When a member counts as gone, with real sockets.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { get } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
+import { dialRetryLongestMs } from "./limits.ts";
 import { listen, TestPeer, until } from "./testing/test-peer.ts";
 
 const streamHead = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n\0\r\n";
@@ -65,6 +67,26 @@ async function reach(one: TestPeer, urls: readonly string[]): Promise<void> {
   await one.clock.advance(livedMs);
 }
 
+/** Returns member 2, which reads both streams of `one`. The clock of `one` stands still, so it dials nothing. */
+async function startReader(t: TestContext, one: TestPeer): Promise<TestPeer> {
+  const two = await TestPeer.start(t, 2n);
+  two.transport.setMember(1n, [one.url]);
+  await until("it reads both streams", () => two.isActive(1n));
+  return two;
+}
+
+/** Resolves when member 2 has refused a connection that `one` dialled after the call. */
+async function refuseAgain(t: TestContext, one: TestPeer): Promise<void> {
+  // The new URL tells this failure from earlier ones.
+  const closed = await Process.start(t);
+  closed.end({ listens: false });
+  one.transport.setMember(2n, [closed.url]);
+  await until("it is refused", () => {
+    void one.clock.advance(dialRetryLongestMs);
+    return one.transport.findFailure?.(2n)?.endsWith(`ECONNREFUSED ${new URL(closed.url).host}`) === true;
+  });
+}
+
 test("a process that exits is gone at once, and reported once for each exit", async (t) => {
   const one = await TestPeer.start(t, 1n);
   const two = await Process.start(t);
@@ -83,6 +105,52 @@ test("a process that exits is gone at once, and reported once for each exit", as
   await one.clock.advance(livedMs);
   two.end({ listens: false });
   await until("it is gone again", () => one.gone.length === 2);
+});
+
+test("a process that restarts and exits between two dials is gone again", async (t) => {
+  const one = await TestPeer.start(t, 1n);
+  const first = await Process.start(t);
+  await reach(one, [first.url]);
+  first.end({ listens: false });
+  await until("it is gone", () => one.gone.length > 0);
+
+  // It can become the leader in this state, as it sends its messages through the pipeline.
+  const second = await startReader(t, one);
+  await second.transport.stop();
+  await until("it is gone again", () => {
+    void one.clock.advance(50);
+    return one.gone.length === 2;
+  });
+  await refuseAgain(t, one);
+  assert.deepEqual(one.gone, [2n, 2n]);
+});
+
+test("a process that refuses connections is not gone while it reads its streams, or has replaced them", async (t) => {
+  const one = await TestPeer.start(t, 1n);
+  await refuseAgain(t, one);
+  await startReader(t, one);
+  await refuseAgain(t, one);
+  assert.deepEqual(one.gone, []);
+  await startReader(t, one);
+  await refuseAgain(t, one);
+  assert.deepEqual(one.gone, []);
+});
+
+test("a process that refuses connections is not gone before it has closed both streams that it reads", async (t) => {
+  const one = await TestPeer.start(t, 1n);
+  await refuseAgain(t, one);
+  const headers = { "X-Server-From": "2", "X-Raft-To": "1", "X-Etcd-Cluster-ID": "c1", "X-Server-Version": "3.5.17" };
+  const streams = ["msgapp", "message"].map((kind) => get(`${one.url}/raft/stream/${kind}/2`, { headers }));
+  await Promise.all(streams.map((stream) => once(stream, "response")));
+  for (const [closedBefore, stream] of streams.entries()) {
+    assert.deepEqual(one.gone, []);
+    stream.destroy();
+    await until("it is closed", () => {
+      return one.logLimiter("lost TCP streaming connection with remote peer").length > closedBefore;
+    });
+    await refuseAgain(t, one);
+  }
+  assert.deepEqual(one.gone, [2n]);
 });
 
 test("a process with broken streams that still accepts connections is not gone", async (t) => {

@@ -208,8 +208,8 @@ export interface PeerHandler {
   interrupted(id: bigint): void;
   /**
    * The member's process is gone: its streams broke, and every one of its peer URLs has refused a connection since.
-   * Called once, until the member is reached again. Silence, resets and network failures prove nothing, and are not
-   * reported.
+   * Called once, until a stream opens again in either direction. Silence, resets and network failures prove nothing,
+   * and are not reported.
    */
   gone(id: bigint): void;
   snapshotSent(id: bigint, ok: boolean): void;

@@ -111,6 +111,7 @@ export class PeerLink {
   /** Uses `response` as the outgoing stream to the member. Its headers must have been sent. */
   attach(kind: StreamKind, response: ServerResponse): void {
     this.#writers[kind].attach(response);
+    if (this.#writers[kind].isOpen) this.#reachability.attached();
     const { deps } = this.#options;
     deps.logger.debug("established TCP streaming connection with remote peer", this.#writerFields(kind));
   }
@@ -151,6 +152,7 @@ export class PeerLink {
           `${kind} ${formatHexId(peerId)}`,
           { ...this.#writerFields(kind), error: reason },
         );
+        if (!this.#writers.msgapp.isOpen && !this.#writers.message.isOpen) this.#reachability.detached();
         if (lost) this.#dropped();
         else if (kind === "message" && !this.#isStopping) this.#options.onInterrupted();
       },

@@ -60,6 +60,46 @@ test("a member that was never reached, or has a stream open, is not gone", () =>
   assert.equal(counts.gone, 1);
 });
 
+test("a member that only read streams is gone once those have closed and it refuses", () => {
+  const { reachability, counts } = start([one]);
+  for (const exits of [0, 1]) {
+    reachability.attached();
+    reachability.dialFailed(one, refused);
+    reachability.detached();
+    assert.equal(counts.gone, exits);
+    reachability.dialFailed(one, refused);
+    assert.equal(counts.gone, exits + 1);
+  }
+});
+
+test("a member that stops reading is not gone if it reads again, or has a stream open", () => {
+  const { reachability, counts } = start([one]);
+  reachability.attached();
+  reachability.detached();
+  reachability.attached();
+  reachability.dialFailed(one, refused);
+  reachability.streamOpened();
+  reachability.detached();
+  reachability.dialFailed(one, refused);
+  assert.equal(counts.gone, 0);
+});
+
+test("an exit is reported once, whenever the streams that the member read are found closed", () => {
+  for (const refusalsBefore of [0, 1, 2]) {
+    const { reachability, counts, open, breakOff } = start([one, two]);
+    open();
+    reachability.attached();
+    breakOff();
+    const urls = [one, two];
+    for (const url of urls.slice(0, refusalsBefore)) reachability.dialFailed(url, refused);
+    reachability.detached();
+    for (const url of urls.slice(refusalsBefore)) reachability.dialFailed(url, refused);
+    assert.equal(counts.gone, 1);
+    for (const url of urls) reachability.dialFailed(url, refused);
+    assert.equal(counts.gone, 1);
+  }
+});
+
 test("a stream closed by this member means nothing", () => {
   const { reachability, counts, open } = start([one]);
   open();

@@ -25,10 +25,12 @@ export class Reachability {
   #sinceMs: MonotonicMs | undefined;
   #failure: string | undefined;
   /**
-   * URLs that have refused a connection since the streams broke. undefined while refusals are not tracked: a stream is
-   * open, or none has opened since the member was reported gone.
+   * URLs that have refused a connection since the streams from the member, or those to it, broke. undefined while
+   * refusals are not tracked: a stream has opened since, or none has since the member was reported gone.
    */
   #refusing: Set<string> | undefined;
+  /** The member has opened a stream for reading since it was last reported gone. */
+  #hasAttached = false;
 
   constructor(peerId: string, deps: ReachabilityDeps) {
     this.#peerId = peerId;
@@ -65,6 +67,20 @@ export class Reachability {
     logger.warn("peer became inactive (message send to peer failed)", { "peer-id": this.#peerId, error: reason });
   }
 
+  /** The member has opened a stream to read this member's messages, so its process runs. */
+  attached(): void {
+    this.#hasAttached = true;
+    this.#refusing = undefined;
+  }
+
+  /**
+   * The last stream that the member read has closed. This may be the only sign of its exit: a process can start, become
+   * the leader through the pipeline, and exit between two dials of this member.
+   */
+  detached(): void {
+    if (this.#hasAttached && this.#openStreams === 0) this.#refusing ??= new Set();
+  }
+
   /** No stream could be opened at `url`. */
   dialFailed(url: string, cause: unknown): void {
     const error = cause instanceof AggregateError ? cause.errors[0] : cause;
@@ -79,6 +95,7 @@ export class Reachability {
     const { picker, logger, onGone } = this.#deps;
     if (!picker.all.every((one) => refusing.has(one))) return;
     this.#refusing = undefined;
+    this.#hasAttached = false;
     logger.warn("peer is gone: all of its URLs refuse connections", { "peer-id": this.#peerId });
     onGone();
   }
