@@ -114,6 +114,13 @@ function handleHeartbeat(core: Core, message: Message): void {
 function handleSnapshot(core: Core, message: Message): void {
   const { from, snapshot } = message;
   if (snapshot === undefined) return;
+  // Terms never decrease along a log. So if the leader has a later term at or before this member's commit index, it has
+  // another entry there. Term 0 is an unknown term, which proves nothing.
+  const { committed } = core.log;
+  const committedTerm = core.log.term(committed) || Number.POSITIVE_INFINITY;
+  if (message.entries.some(({ index, term }) => index <= committed && term > committedTerm)) {
+    throw conflictError(core, from);
+  }
   const restored = restore(core, message);
   const index = restored ? core.log.lastIndex : core.log.committed;
   core.info(restored ? "restored a snapshot" : "ignored a snapshot", {

@@ -1,7 +1,7 @@
 import { assert } from "../platform/base/index.ts";
 import { EntryPacker } from "./entry-packer.ts";
-import { applyingBytesMax, committedBytesMax, entryOverheadBytes } from "./limits.ts";
-import { type Entry, EntryType, type Snapshot } from "./types.ts";
+import { applyingBytesMax, committedBytesMax, entryOverheadBytes, termStartsMax } from "./limits.ts";
+import { type Entry, EntryType, emptyData, type Snapshot } from "./types.ts";
 
 interface RaftLogOptions {
   readonly committedBytesMax?: number;
@@ -52,6 +52,7 @@ export class RaftLog {
   #applyingBytes = 0;
   #batches: { readonly lastIndex: number; readonly bytes: number }[] = [];
   #pendingSnapshot: Snapshot | undefined;
+  #termStarts: Entry[] = [];
 
   constructor(options: RaftLogOptions = {}) {
     this.#committedBytesMax = options.committedBytesMax ?? committedBytesMax;
@@ -130,6 +131,11 @@ export class RaftLog {
 
   get pendingSnapshot(): Snapshot | undefined {
     return this.#pendingSnapshot;
+  }
+
+  /** The first entry of each term among those that this process has compacted, without its data. */
+  get termStarts(): readonly Entry[] {
+    return [...this.#termStarts];
   }
 
   /** The term of the entry at `index`; undefined if it was compacted away or does not exist yet. */
@@ -294,6 +300,11 @@ export class RaftLog {
     assert(index <= this.#applied, "only applied entries are compacted");
     if (index <= this.#baseIndex) return;
     const term = this.term(index)!;
+    for (let at = this.firstIndex; term > (this.#termStarts.at(-1)?.term ?? 0); at++) {
+      if (this.term(at) === this.#termStarts.at(-1)?.term) continue;
+      this.#termStarts.push({ index: at, term: this.term(at)!, type: EntryType.normal, data: emptyData });
+    }
+    this.#termStarts = this.#termStarts.slice(-termStartsMax);
     this.#bytes -= countBytes(this.#entries, { to: index - this.#baseIndex });
     this.#entries = this.#entries.slice(index - this.#baseIndex);
     this.#baseIndex = index;

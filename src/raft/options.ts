@@ -42,6 +42,12 @@ export interface RaftOptions {
    * @default false, as etcd
    */
   readonly sendsReplicatedIndex?: boolean;
+  /**
+   * A snapshot message names the first compacted entry of each term in its field `entries`, which etcd leaves empty and
+   * ignores. They can show the receiver that the snapshot would replace another history.
+   * @default false, as etcd
+   */
+  readonly sendsTermStarts?: boolean;
   /** @default 512 */
   readonly inflightMessagesMax?: number;
   /** @default 32 MiB */
@@ -74,6 +80,7 @@ export function settingsFrom(options: RaftOptions): RaftSettings {
     id: options.id,
     random: options.random,
     sendsReplicatedIndex: options.sendsReplicatedIndex ?? false,
+    sendsTermStarts: options.sendsTermStarts ?? false,
     electionTicks: options.electionTicks ?? limits.electionTicksDefault,
     heartbeatTicks: options.heartbeatTicks ?? limits.heartbeatTicksDefault,
     preVote: options.preVote ?? true,

@@ -179,6 +179,27 @@ test("a leader tells a follower once that it has acknowledged an index beyond th
   assert.throws(() => followerWithCommit().receive(2, 1, { type: MessageType.heartbeat, reject: true }), isConflict);
 });
 
+test("a snapshot is fatal only if the leader had a later term at or before the commit index", () => {
+  const metadata = { index: 9, term: 3, confState: followerWithCommit().node.confState() };
+  const receive = (lone: LoneMember, ...entries: ReturnType<typeof entry>[]) =>
+    lone.node.step({
+      ...messageFrom({ type: MessageType.snap, to: 1n, entries }, 3n, 3),
+      snapshot: { data: Buffer.alloc(0), metadata },
+    });
+  for (const index of [1, 3]) {
+    const lone = followerWithCommit();
+    assert.throws(() => receive(lone, entry(2, index, ""), entry(3, 8, "")), isConflict);
+    assert.deepEqual([lone.node.firstIndex, lone.node.lastIndex], [1, 4]);
+  }
+  // The fourth entry is not committed, so the leader may have another.
+  for (const entries of [[], [entry(1, 1, ""), entry(2, 4, "")], [entry(1, 3, ""), entry(3, 8, "")]]) {
+    for (const lone of [followerWithCommit(), new LoneMember(3)]) {
+      receive(lone, ...entries);
+      assert.equal(lone.node.firstIndex, 10);
+    }
+  }
+});
+
 test("the log is compacted only up to the recorded snapshot", () => {
   const node = soleLeader();
   node.propose(Buffer.from("a"));

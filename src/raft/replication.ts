@@ -83,7 +83,8 @@ function maybeSendSnapshot(core: Core, to: bigint, progress: Progress): boolean 
   if (core.log.term(snapshot.metadata.index) === undefined) return false;
   core.info("sending a snapshot", { to: hex(to), snapshotIndex: snapshot.metadata.index });
   progress.becomeSnapshot(snapshot.metadata.index);
-  core.send({ type: MessageType.snap, to, snapshot });
+  const entries = core.settings.sendsTermStarts ? core.log.termStarts : [];
+  core.send({ type: MessageType.snap, to, snapshot, entries });
   return true;
 }
 

@@ -44,6 +44,7 @@ export async function revertMajority(t: TestContext, laterWrites: number, settin
     await Promise.all([m1.healthy(), m2.healthy()]);
   }
   await putAll(m1, "later", laterWrites);
+  const returnedAt = m3.log.end;
   m3.start();
 
   const diagnose = async (): Promise<Finding | undefined> => {
@@ -55,15 +56,20 @@ export async function revertMajority(t: TestContext, laterWrites: number, settin
   const run = async (host: ServiceHost, commands: string): Promise<void> => {
     for (const command of commands.split(" && ")) {
       const [program, ...args] = command.replace("newer.db", join(directory, "newer.db")).split(" ");
-      if (program === "systemctl") await services.run(args[0]!, host.name);
+      if (command === "systemctl restart etcd") await host.restart();
+      else if (program === "systemctl") await services.run(args[0]!, host.name);
+      else if (program === "rm") rmSync(args[0]!);
       else if (program === "etcdutl") await etcdutlOutput(...args);
       else if (args[0] === "restore") await host.ctl(...args, "--yes", "--service", host.name);
       else
         await new Operator().run(host, [...args, "--yes"], {
-          reactions: [{ says: /start it: /, run: async () => host.start() }],
+          reactions: [
+            { says: /start it: /, run: async () => host.start() },
+            { says: /systemctl restart/, run: () => host.restart() },
+          ],
         });
     }
   };
   const listCommands = ({ remedy }: Finding) => remedy!.split("; ").map((step) => step.split(": ").at(-1)!);
-  return { all, m1, m3, diagnose, awaitFinding, run, listCommands };
+  return { all, m1, m3, returnedAt, diagnose, awaitFinding, run, listCommands };
 }

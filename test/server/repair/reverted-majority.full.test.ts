@@ -46,3 +46,16 @@ test("without its marker file a member tries again, and records the conflict ane
   assert.ok(await m3.log.shows(/restarting to wait for an operator/, { ...hangTimeout, from }));
   await awaitFinding();
 });
+
+test("a member that returns so late that it is sent a snapshot keeps its history, and can recover from it", async (t) => {
+  const { all, m3, returnedAt, awaitFinding, run, listCommands } = await revertMajority(t, 100, {
+    ETCD_SNAPSHOT_COUNT: "5",
+    ETCD_SNAPSHOT_CATCHUP_ENTRIES: "1",
+  });
+  const [save, , , , recover] = listCommands(await awaitFinding());
+  assert.ok(await m3.log.shows(/receiving database snapshot/, { ...hangTimeout, from: returnedAt }));
+  await Promise.all(all.slice(0, 2).map((host) => host.kill()));
+  await run(m3, save!);
+  await run(m3, recover!);
+  assert.deepEqual([await has(m3, "newer29"), await has(m3, "later")], [true, false]);
+});

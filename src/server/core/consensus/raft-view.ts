@@ -35,7 +35,8 @@ export function createRaft(
   const id = log.identity.memberId;
   const settings = { id, random, logger, preVote, electionTicks, heartbeatTicks: 1 };
   const limits = messageBytesMax === undefined ? {} : { messageBytesMax };
-  return new RaftNode({ ...settings, ...limits, lazyCommit: true, sendsReplicatedIndex: true }, log.persisted);
+  const extensions = { lazyCommit: true, sendsReplicatedIndex: true, sendsTermStarts: true };
+  return new RaftNode({ ...settings, ...limits, ...extensions }, log.persisted);
 }
 
 export function countElectionTicks({ electionTimeoutMs, heartbeatIntervalMs }: MemberOptions): number {

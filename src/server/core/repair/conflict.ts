@@ -1,11 +1,10 @@
 // A member whose committed entries conflict with the leader's log may have the only copy of some writes, and only an
 // operator can choose between the two histories. Until then, `member/CONFLICT` keeps the member out of raft, because a
-// snapshot from the leader would replace its data without any sign of the conflict.
-import { dirname } from "node:path";
-import { type Disk, jsonMarker, MarkerFile, markerNames } from "../../../platform/base/index.ts";
+// snapshot from the leader does not always show the conflict, and would then replace its data.
+import { type Disk, jsonMarker, MarkerFile } from "../../../platform/base/index.ts";
 import type { MemberDirs } from "../options/member-deps.ts";
 import type { DataFault } from "./data-fault.ts";
-import { type DataStatus, formatRemedy } from "./describe-decision.ts";
+import { conflictPath, type DataStatus, formatRemedy } from "./describe-decision.ts";
 
 type Conflict = Pick<DataFault, "cause" | "peers">;
 
@@ -16,7 +15,7 @@ interface ConflictPlace {
 
 export function conflictMarker({ disk, dirs }: ConflictPlace): MarkerFile<Conflict> {
   const format = jsonMarker<Conflict>(({ cause, peers }) => typeof cause === "string" && Array.isArray(peers));
-  return new MarkerFile(disk, `${dirname(dirs.snap)}/${markerNames.conflict}`, format);
+  return new MarkerFile(disk, conflictPath(dirs), format);
 }
 
 /** Returns the status of a member that has recorded a conflict, or else undefined. */

@@ -1,6 +1,6 @@
 // The texts of a decision, for the log, the status line, doctor and `--check-config`.
 import { dirname } from "node:path";
-import { type DataCondition, humanBytes, shellQuote } from "../../../platform/base/index.ts";
+import { type DataCondition, humanBytes, markerNames, shellQuote } from "../../../platform/base/index.ts";
 import type { MemberDirs } from "../options/member-deps.ts";
 import type { DataFault } from "./data-fault.ts";
 import type { LocalFacts, Obstacle, Remedy } from "./facts.ts";
@@ -39,6 +39,10 @@ export function describeObstacle(
   };
 }
 
+export function conflictPath(dirs: MemberDirs): string {
+  return `${dirname(dirs.snap)}/${markerNames.conflict}`;
+}
+
 export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
   const { name, dirs } = context;
   switch (remedy.kind) {
@@ -54,6 +58,7 @@ export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
         `then, to keep the majority's history, run there: ${formatReplaceCommand(context)}`,
         `or, to keep this member's and drop what the others have written since, run there: etcdctl restore newer.db`,
         `and on each other member: etcdctl restore --like ${name}`,
+        `or, if the others are lost for good, run there: rm ${shellQuote(conflictPath(dirs))} && systemctl restart etcd && etcdctl cluster recover`,
       ].join("; ");
     case "replace-or-salvage":
       return `if other members have a quorum, ${formatRemedy({ kind: "replace" }, context)}; otherwise ${formatRemedy({ kind: "salvage", at: undefined }, context)}`;
