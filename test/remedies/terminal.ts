@@ -117,8 +117,7 @@ export class Terminal {
 
   async #shell(command: string, { flags = [], reactions = [] }: Typing): Promise<string> {
     const line = [command, ...flags.map(shellQuote)].join(" ");
-    // The variable stands for the default path, and conflicts with the flag.
-    const prelude = `${line.includes(" --file ") ? "unset ETCDCTL_FILE; " : ""}cd ${shellQuote(this.host.directory)}`;
+    const prelude = `cd ${shellQuote(this.host.directory)}`;
     const shell = new Conversation("sh", ["-c", `${prelude} && exec ${line}`], { env: this.#env });
     shell.endInput();
     try {

@@ -52,6 +52,19 @@ async function machine(t: TestContext) {
   };
 }
 
+test("the next command that is printed works with the variables for its paths set", async (t) => {
+  const { at } = await machine(t);
+  const env = { ETCDCTL_FILE: at("etcd.conf"), ETCDCTL_CA_DIR: at("authority") };
+  const run = async (args: readonly string[]) => {
+    const io = Object.assign(fakeIo(), { env });
+    assert.deepEqual([await runEtcdctl(args, io), io.stderrText], [0, ""]);
+    return io.stdoutText;
+  };
+  const next = /^ +etcdctl (certs --file .* --ca-dir .* issue client NAME)$/m.exec(await run(["certs", "init"]))![1]!;
+  await run(next.split(" "));
+  assert.match(await run(["certs", "init", "--ca-dir", at("other")]), /^Created the CA .*other/);
+});
+
 test("members get certificates for all names in the settings, and files where the settings have them", async (t) => {
   const { at, certs, certificate, run } = await machine(t);
   assert.match(await certs("init"), /^Created the CA "etcd CA .*authority\.json, valid until/);

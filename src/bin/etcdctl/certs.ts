@@ -9,7 +9,7 @@ import { type CertificateInfo, inspectCertificates } from "../../admin/certs/sho
 import type { Reporter } from "../../admin/reporter.ts";
 import { MachineConfig } from "../../admin/settings/machine-config.ts";
 import { formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
-import { formatFinding } from "../../platform/base/index.ts";
+import { formatFinding, shellQuote } from "../../platform/base/index.ts";
 import {
   badArguments,
   type CliInvocation,
@@ -71,7 +71,7 @@ function findGivenEndpoints(flags: FlagValues): readonly string[] | undefined {
 /** The prefix of a suggested follow-up command that uses the same files. */
 function commandPrefix(flags: FlagValues): string {
   const given = ["file", "ca-dir"].filter((flag) => flags.isGiven(flag));
-  return ["etcdctl certs", ...given.map((flag) => `--${flag} ${flags.text(flag)}`)].join(" ");
+  return ["etcdctl certs", ...given.map((flag) => `--${flag} ${shellQuote(flags.text(flag))}`)].join(" ");
 }
 
 export async function initCa(invocation: CliInvocation): Promise<void> {

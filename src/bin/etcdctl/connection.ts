@@ -178,10 +178,12 @@ export function prepare(invocation: CliInvocation): Output {
   const { io, flags, path } = invocation;
   const shared = path.slice(0, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
   const known = path.at(-1)!.name === "watch" ? watchVariables : [];
+  // Printed commands repeat these paths as flags, and must work in a shell that has the variables.
+  const paths = shared.filter(({ name }) => ["file", "ca-dir"].includes(name) && flags.isGiven(name));
   readEnvironment(io, flags, {
     prefix: "ETCDCTL",
-    flags: shared,
-    known: [...known, apiVariable, settingsFileVariable],
+    flags: shared.filter((flag) => !paths.includes(flag)),
+    known: [...known, apiVariable, settingsFileVariable, ...(paths.length > 0 ? ["ETCDCTL_CA_DIR"] : [])],
   });
   const settingsFile = io.env[settingsFileVariable] ?? "";
   if (settingsFile !== "" && flags.find("file") !== undefined && !flags.isGiven("file"))
