@@ -1,6 +1,6 @@
 // Goal: doctor's remedies for certificates work as printed.
 import assert from "node:assert/strict";
-import { copyFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { awaitCurrentCertificates } from "../lifecycle/certificates.ts";
 import { dayMs } from "../lifecycle/site.ts";
@@ -31,6 +31,55 @@ test("remedies for certificates that do not renew themselves", async (t) => {
     const found = await m1.awaitFinding("certificate-expired", { flags, says: /etcdctl/ });
     await found.run("etcdctl certs");
     await found.awaitGone([]);
+  });
+
+  await row("certificate-expired, with the identity", async () => {
+    await m1.host.ctl("certs", "renew", "m1", "--days", "1");
+    site.advanceClock(2);
+    const found = await m1.awaitFinding("certificate-expired");
+    await found.run("etcdctl certs", { fill: { NAME: "m1" } });
+    await found.awaitGone();
+  });
+});
+
+test("remedies for the settings of a member with TLS", async (t) => {
+  const { m1, row } = await install(t, { size: 1 });
+  const { host } = m1;
+  const original = readFileSync(host.at("etcd.conf"), "utf8");
+  const restartWith = async (...lines: string[]) => {
+    writeFileSync(host.at("etcd.conf"), original);
+    addSettings(m1, ...lines);
+    await host.restart();
+  };
+
+  await row("role-differs", async () => {
+    await restartWith("ETCD_PROXY=on", `ETCD_PROXY_ENDPOINTS=${host.clientUrl}`);
+    const found = await m1.awaitFinding("role-differs");
+    await restartWith();
+    await found.awaitGone();
+  });
+
+  await row("renewal-blocked, without the CA", async () => {
+    await host.stop();
+    renameSync(host.at("pki/authority.json"), host.at("authority.json"));
+    host.start();
+    const found = await m1.awaitFinding("renewal-blocked", { says: /restore that file/ });
+    renameSync(host.at("authority.json"), host.at("pki/authority.json"));
+    await found.awaitGone();
+  });
+
+  await row("renewal-blocked, by files that it cannot replace", async () => {
+    // A test cannot have files in /run/credentials. A member without --cert-file has the same obstacle.
+    const plain = original
+      .replace(/^ETCD_(CERT|KEY)_FILE/gm, "ETCD_CLIENT_$1_FILE")
+      .replace(/^ETCD_\w+_CLIENT_URLS=.*/gm, (line) => line.replaceAll("https:", "http:"));
+    writeFileSync(host.at("etcd.conf"), plain);
+    await host.restart();
+    const found = await m1.awaitFinding("renewal-blocked", { says: /^unset ETCD_AUTO_RENEW_CERTS/ });
+    writeFileSync(host.at("etcd.conf"), plain.replace(/^ETCD_AUTO_RENEW_CERTS=.*/m, ""));
+    await host.restart();
+    await found.run("etcdctl certs renew");
+    await found.awaitGone();
   });
 });
 

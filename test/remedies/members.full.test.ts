@@ -81,8 +81,7 @@ test("remedies for the members of a cluster", async (t) => {
     await listWrongUrl();
     const found = await m1.awaitFinding("peer-urls-dead", cluster);
     assert.ok((await found.run("etcdctl member list")).includes(id));
-    // The remedy names this command without its operands.
-    await found.run("etcdctl member update", { flags: [id, `--peer-urls=${peerUrl}`] });
+    await found.run("etcdctl member update", { fill: { ID: id, URLS: peerUrl } });
     await found.awaitGone();
   });
 
@@ -131,19 +130,19 @@ test("remedies for proxies", async (t) => {
   const login = { flags: ["--user", `${appUser.user}:${appUser.password}`] };
   const p1 = open(site.proxy, `http://localhost:${site.proxy.ports.client}`);
 
-  /** The remedies name these commands without their operands. */
   async function addProxy(found: Diagnosis, { host }: Terminal): Promise<string> {
     const place = ["--client-port", `${host.ports.client}`, "--data-dir", host.at("data")];
     await found.run("etcdctl cluster add-proxy", {
       on: m1,
-      flags: [`${host.name}=${host.address}`, ...place, "--yes"],
+      fill: { "NAME=ADDRESS": `${host.name}=${host.address}` },
+      flags: [...place, "--yes"],
     });
     return m1.host.at(`${host.name}.join`);
   }
 
   /** Without systemd, `init --from` asks for the restart. */
   async function rejoin(found: Diagnosis): Promise<void> {
-    await found.run("etcdctl init --from", { flags: [await addProxy(found, p1), "--yes"] });
+    await found.run("etcdctl init --from", { fill: { "NAME.join": await addProxy(found, p1) }, flags: ["--yes"] });
     await p1.host.restart();
     await found.awaitGone();
   }

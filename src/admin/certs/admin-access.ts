@@ -1,9 +1,10 @@
 // How the commands reach this machine's member: its endpoint, the CA bundle and a client certificate.
 
+import { join } from "node:path";
 import { canonicalHost, isWildcard, urlHost } from "../../platform/address/index.ts";
 import { errorMessage } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { pathExists, readTrusted } from "../../platform/host/index.ts";
+import { isOccupied, pathExists, readTrusted } from "../../platform/host/index.ts";
 import { ioFailure } from "../error.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
 import { parseCertificates } from "./holder-files.ts";
@@ -79,15 +80,19 @@ export interface AdminAccess {
 /**
  * Returns undefined if the settings that this user can read describe no member. It also returns undefined unless all
  * endpoints are HTTPS URLs of members, because other servers use other CAs.
+ * @param trustsData - Whether a member's data takes precedence over ETCD_PROXY, as it does for the server.
  */
 export async function findAdminAccess(
   settingsFile: string,
   endpoints: readonly string[] | undefined,
+  { trustsData = false }: { readonly trustsData?: boolean } = {},
 ): Promise<AdminAccess | undefined> {
   if (endpoints?.some((endpoint) => !endpoint.startsWith("https://") || !URL.canParse(endpoint))) return undefined;
   const config = await MachineConfig.read(settingsFile);
   const settings = (await config.resolve()).resolution?.settings;
-  if (settings?.proxy !== "off") return undefined;
+  if (settings === undefined) return undefined;
+  const hasMemberData = () => isOccupied(join(settings.dataDir, "member")).catch(() => false);
+  if (settings.proxy !== "off" && !(trustsData && (await hasMemberData()))) return undefined;
   const host = describeHost(settings, certificateDirectory(settingsFile));
   const secure = host.clientUrls.find((url) => url.startsWith("https:"));
   if (endpoints !== undefined && (secure === undefined || !(await areMembers(host, endpoints)))) return undefined;

@@ -32,7 +32,8 @@ export async function useAdminIdentity(
   if (hasTlsFlags || !(isForMachine || isForKeys || hasIdentityBeside(file))) return;
   const { findAdminAccess, listMemberEndpoints } = await import("../../admin/certs/admin-access.ts");
   const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
-  const access = await findAdminAccess(file, endpoints);
+  // Doctor has to reach a member whose settings call it a proxy, in order to report that.
+  const access = await findAdminAccess(file, endpoints, { trustsData: path.at(-1)!.name === "doctor" });
   if (access === undefined) return;
   const { endpoint, hasPlainDefault, isAdmin, settings, tls } = access;
   const keepsDefault = endpoints === undefined && hasPlainDefault && !isAdmin;

@@ -111,7 +111,7 @@ export const memberConditionCatalog = {
     severity: "warning",
     text: `cannot open new connections to a peer URL of ${p.peers.join(", ")}`,
     remedy:
-      "a restarted member may not rejoin: compare etcdctl member list with their --listen-peer-urls, correct a wrong URL with etcdctl member update, and check firewalls and peer certificates",
+      "a restarted member may not rejoin: compare etcdctl member list with their --listen-peer-urls, correct a wrong URL with etcdctl member update ID --peer-urls URLS, and check firewalls and peer certificates",
   }),
   "member-cloned": (p: { peer: string; address: string }) => ({
     severity: "warning",
@@ -173,7 +173,8 @@ export const memberConditionCatalog = {
   "proxies-cloned": (p: { certificates: number }) => ({
     severity: "warning",
     text: `${p.certificates} of the proxies' certificates ${p.certificates === 1 ? "is" : "are"} in use on several hosts`,
-    remedy: "find the hosts with etcdctl cluster proxies, and give each its own name with etcdctl cluster add-proxy",
+    remedy:
+      "find the hosts with etcdctl cluster proxies, and give each its own name with etcdctl cluster add-proxy NAME=ADDRESS",
   }),
   "renewal-blocked": (p: { reason: RenewalObstacle }) => {
     const { text, remedy } = renewalObstacles[p.reason] ?? renewalObstacles.failing;
@@ -199,7 +200,7 @@ export const proxyConditionCatalog = {
     }[p.reason],
     remedy:
       p.reason !== "unreachable"
-        ? "write a new join file with etcdctl cluster add-proxy and run etcdctl init --from with it here, or install a new certificate of your own CA; the members' logs have the reason"
+        ? "write a new join file with etcdctl cluster add-proxy NAME=ADDRESS on a member, and run etcdctl init --from NAME.join here, or install a new certificate of your own CA; the members' logs have the reason"
         : "restore the network between the proxy and the members, or start them; the proxy's log has the errors",
   }),
   "proxy-no-leader": () => ({

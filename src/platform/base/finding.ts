@@ -99,7 +99,8 @@ function adviseRenewal({ setting, holder, isCa, daysLeft }: Expiry): string {
   if (isCa && daysLeft < 0) return `${expiredCaRemedy}; or replace the file if the CA is elsewhere`;
   if (holder === undefined && isCa)
     return "renew it: run etcdctl certs rotate-ca on a member, or replace the file if the CA is elsewhere";
-  if (holder === undefined) return "renew it";
+  if (holder === undefined)
+    return "renew it: run etcdctl certs renew NAME on a machine that has the CA, with the name of its member, proxy or client; or replace the file if the CA is elsewhere";
   const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${shellQuote(holder)}`;
   return `renew it: run etcdctl certs ${command} on its machine, or replace the file if the CA is elsewhere`;
 }

@@ -42,7 +42,8 @@ function adviseRenewal({ setting, holder, isCa, daysLeft }: DoctorParams["certif
     return "如果时钟正确，请只在一台持有 CA 的机器上运行 etcdctl certs rotate-ca --force，并按输出复制文件；如果 CA 在别处，请替换该文件";
   if (holder === undefined && isCa)
     return "请更新证书：在任一成员上运行 etcdctl certs rotate-ca；如果 CA 在别处，请替换该文件";
-  if (holder === undefined) return "请更新证书";
+  if (holder === undefined)
+    return "请更新证书：在持有 CA 的机器上运行 etcdctl certs renew NAME（NAME 为其成员、代理或客户端的名称）；如果 CA 在别处，请替换该文件";
   const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${holder}`;
   return `请更新证书：在其机器上运行 etcdctl certs ${command}；如果 CA 在别处，请替换该文件`;
 }
@@ -120,12 +121,12 @@ const translations: Translations = {
   "settings-unstartable": (p) => ({ text: `下次启动将会失败：${p.reason}`, remedy: `请修正设置：${p.remedy}` }),
   "settings-peer-urls-differ": (p) => ({
     text: `${p.setting} 为 ${p.urls.join()}，但其他成员连接的是 ${p.listed.join()}`,
-    remedy: "请在下次重启前修正该设置，或用 etcdctl member update 修正该成员的地址",
+    remedy: "请在下次重启前修正该设置，或用 etcdctl member update ID --peer-urls URLS 修正该成员的地址",
   }),
   "peer-urls-dead": (p) => ({
     text: `无法与 ${p.peers.join("、")} 的某个对等地址建立新连接`,
     remedy:
-      "成员重启后可能无法重新加入：请对比 etcdctl member list 与它们的 --listen-peer-urls，用 etcdctl member update 修正错误的地址，并检查防火墙和对等证书",
+      "成员重启后可能无法重新加入：请对比 etcdctl member list 与它们的 --listen-peer-urls，用 etcdctl member update ID --peer-urls URLS 修正错误的地址，并检查防火墙和对等证书",
   }),
   "member-cloned": (p) => ({
     text: `拒绝了 ${p.peer} 的克隆：另一个具有相同成员 ID 的进程正从 ${p.address} 连接`,
@@ -175,7 +176,8 @@ const translations: Translations = {
   }),
   "proxies-cloned": (p) => ({
     text: `有 ${p.certificates} 个代理证书同时被多台主机使用`,
-    remedy: "请用 etcdctl cluster proxies 找出这些主机，并用 etcdctl cluster add-proxy 为每台主机指定单独的名称",
+    remedy:
+      "请用 etcdctl cluster proxies 找出这些主机，并用 etcdctl cluster add-proxy NAME=ADDRESS 为每台主机指定单独的名称",
   }),
   "proxy-no-members": ({ reason = "unreachable" }) => ({
     text: {
@@ -185,7 +187,7 @@ const translations: Translations = {
     }[reason],
     remedy:
       reason !== "unreachable"
-        ? "请用 etcdctl cluster add-proxy 生成新的加入文件并在此运行 etcdctl init --from，或安装自有 CA 签发的新证书；成员的日志中有具体原因"
+        ? "请在成员上用 etcdctl cluster add-proxy NAME=ADDRESS 生成新的加入文件，并在此运行 etcdctl init --from NAME.join，或安装自有 CA 签发的新证书；成员的日志中有具体原因"
         : "请恢复代理与成员之间的网络，或启动成员；代理的日志中有错误信息",
   }),
   "proxy-no-leader": () => ({
@@ -205,11 +207,11 @@ const translations: Translations = {
   "database-near-quota": (p, format) => ({
     text: size(p, format),
     remedy:
-      "请运行 etcdctl compaction <revision>（上游成员还需要 etcdctl defrag），设置 --auto-compaction-retention，或增大 --quota-backend-bytes；etcdctl du --history 可显示空间的去向",
+      "请用 etcdctl endpoint status -w fields 输出的 Revision 运行 etcdctl compaction --physical <revision>，如有成员运行上游 etcd，再运行 etcdctl defrag --cluster；或设置 --auto-compaction-retention，或增大 --quota-backend-bytes；etcdctl du --history 可显示空间的去向",
   }),
   "database-fragmented": (p, format) => ({
     text: `${size(p, format)}，其中 ${format.bytes(p.freeBytes)} 为空闲空间`,
-    remedy: "逐个成员运行 etcdctl defrag 即可释放",
+    remedy: "运行 etcdctl defrag --cluster 即可释放，它每次阻塞一个成员",
   }),
   "wal-fsync-ok": (p) => ({ text: `WAL fsync 的 p99 ${p99(p.p99Ms)}` }),
   "wal-fsync-slow": (p) => ({
@@ -264,7 +266,7 @@ const translations: Translations = {
   "backup-missing": (p) => ({ text: `${p.path} 处没有快照文件`, remedy: backupRemedy(p.unit) }),
   "backup-not-configured": (p) => ({
     text: "本机上未找到备份",
-    remedy: `如需每天备份：systemctl enable --now etcd-backup.timer；或指定备份位置：${p.setting}`,
+    remedy: `如需每天备份：systemctl enable --now etcd-backup.timer && systemctl start etcd-backup；或指定备份位置：${p.setting}`,
   }),
   "backup-unreadable": (p) => ({
     text: `备份时间未知：${p.reason}`,
@@ -307,7 +309,7 @@ const translations: Translations = {
   "voters-ok": (p) => ({ text: `${p.voters} 个投票成员可承受 ${p.tolerated} 个故障` }),
   "voters-single": () => ({
     text: "只有一个成员：如果它出现故障，集群将不可用",
-    remedy: "如需能承受故障的集群，请再添加两个成员（etcdctl cluster grow）",
+    remedy: "如需能承受故障的集群，请再添加两个成员（etcdctl cluster grow NAME=ADDRESS,NAME=ADDRESS）",
   }),
   "voters-even": (p) => ({
     text: `${p.voters} 个投票成员可承受 ${p.tolerated} 个故障，与 ${p.voters - 1} 个成员相同`,
@@ -319,7 +321,7 @@ const translations: Translations = {
   }),
   "member-unstarted": (p) => ({
     text: `成员 ${p.memberId}（${p.peerUrls.join(", ")}）已添加但从未启动`,
-    remedy: `请启动它，或将其移除：etcdctl member remove ${p.memberId}`,
+    remedy: `请启动它，或将其移除（需要法定人数）：etcdctl member remove ${p.memberId}`,
   }),
   "members-not-queried": (p) => ({
     text: `${p.members} 个成员中有 ${p.skipped} 个未被询问`,
@@ -338,7 +340,7 @@ const translations: Translations = {
   "hash-mismatch": (p) => ({
     text: `它在修订版本 ${p.revision} 的数据与多数成员（${p.peers.join("、")}）不同`,
     remedy:
-      "如果 ETCD_AUTO_REPAIR=true，它会在下次数据检查时自行修复；否则请停止它，解除 CORRUPT 告警，并用 etcdctl init --replace 替换它",
+      "如果 ETCD_AUTO_REPAIR=true 且已启用数据检查，它会在下次检查时自行修复；否则请在其机器上运行 systemctl stop etcd，在另一台机器上运行 etcdctl alarm disarm，然后在其机器上运行 etcdctl init --replace NAME --endpoints URL（填入它的名称和另一个成员的客户端地址）",
   }),
   "hashes-disputed": (p) => ({
     text: `${p.peers.join("、")} 在修订版本 ${p.revision} 的数据不同，且没有多数成员一致`,
