@@ -5,11 +5,11 @@ import {
   ClientError,
   type ClientOptions,
   formatUpstreamError,
-  LightClient,
   type UnaryCaller,
 } from "../client/light/index.ts";
 import { errorMessage } from "../platform/base/index.ts";
 import { AdminError, type AdminErrorKind, invalidArgument } from "./error.ts";
+import { system } from "./system.ts";
 
 /** How to reach a cluster. */
 export interface ConnectOptions {
@@ -25,7 +25,7 @@ export function withCaller<T>(
   endpoints: readonly string[],
   work: (caller: UnaryCaller) => Promise<T>,
 ): Promise<T> {
-  return withAuthenticated(connect, () => new LightClient({ ...connect.clientOptions, endpoints }), work);
+  return withAuthenticated(connect, () => system().openClient({ ...connect.clientOptions, endpoints }), work);
 }
 
 /**
@@ -38,7 +38,7 @@ export async function withEndpoint<T>(
   endpoint: string,
   work: (caller: UnaryCaller) => Promise<T>,
 ): Promise<T> {
-  const caller = openClient(() => new LightClient({ ...clientOptions, endpoints: [endpoint] }));
+  const caller = openClient(() => system().openClient({ ...clientOptions, endpoints: [endpoint] }));
   try {
     return await work(caller);
   } finally {

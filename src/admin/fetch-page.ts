@@ -1,7 +1,9 @@
 // HTTP requests to the client and peer URLs of a member.
+
 import type { X509Certificate } from "node:crypto";
-import { type ClientOptions, httpGet, resolveClientSettings } from "../client/light/index.ts";
+import type { ClientOptions } from "../client/light/index.ts";
 import { findMachineId, parseSans } from "../platform/tls/index.ts";
+import { system } from "./system.ts";
 
 /** This limit is far above the size of the largest page that a server sends. */
 const pageBytesMax = 16 * 1024 * 1024;
@@ -30,9 +32,8 @@ export async function fetchPage(
   options: ClientOptions,
   { path, timeoutMs }: { readonly path: string; readonly timeoutMs: number },
 ): Promise<Page> {
-  const { endpoints, tls } = resolveClientSettings(options);
-  const request = { path, tls, timeoutMs, bodyBytesMax: pageBytesMax };
-  const { status, text, headers, certificate } = await httpGet(endpoints[0]!, request);
+  const request = { path, timeoutMs, bodyBytesMax: pageBytesMax };
+  const { status, text, headers, certificate } = await system().httpGet(options, request);
   const { date, "x-etcd-cluster-id": clusterId } = headers;
   return {
     status,

@@ -1,7 +1,7 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { ClientError, formatUpstreamError, Status as StatusCode } from "../client/light/index.ts";
 import { errorMessage } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
+import { system } from "./system.ts";
 import { WaitNotes } from "./waiting.ts";
 
 const pollIntervalMs = 200;
@@ -19,7 +19,7 @@ interface PollOptions<T> {
 
 /** Polls until `poll` returns a value. A long wait is reported with the last error. @throws {AdminError} on timeout */
 export async function pollUntil<T>({ what, timeoutMs, poll }: PollOptions<T>): Promise<T> {
-  const deadlineMs = performance.now() + timeoutMs;
+  const deadlineMs = system().monotonicMs() + timeoutMs;
   const notes = new WaitNotes(what);
   try {
     for (;;) {
@@ -32,11 +32,11 @@ export async function pollUntil<T>({ what, timeoutMs, poll }: PollOptions<T>): P
         if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
         notes.reason = error instanceof ClientError ? formatUpstreamError(error) : errorMessage(error);
       }
-      if (performance.now() > deadlineMs) {
+      if (system().monotonicMs() > deadlineMs) {
         const seconds = Math.round(timeoutMs / 1_000);
         throw new AdminError(`waited ${seconds} s for ${what}${notes.reason && `: ${notes.reason}`}`);
       }
-      await pause(pollIntervalMs);
+      await system().sleep(pollIntervalMs);
     }
   } finally {
     notes.end();

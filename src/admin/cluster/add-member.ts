@@ -6,6 +6,7 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { pollUntil } from "../poll.ts";
+import { system } from "../system.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import type { Step } from "./steps.ts";
 
@@ -62,7 +63,7 @@ export function hasStarted({ clientUrls, status }: MemberReport): boolean {
 
 /** Waits until the learner has started and caught up, then promotes it. @throws {AdminError} */
 export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutMs: number): Promise<undefined> {
-  const deadlineMs = performance.now() + timeoutMs;
+  const deadlineMs = system().monotonicMs() + timeoutMs;
   // A learner can catch up before it is listed as started. If it were promoted that early, a repeated command would
   // mistake the voter for a new member and set its data aside.
   await pollUntil({
@@ -77,7 +78,7 @@ export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutM
   const request = etcdserverpb.MemberPromoteRequest.create({ id });
   await pollUntil({
     what: "the new member to catch up",
-    timeoutMs: Math.max(0, deadlineMs - performance.now()),
+    timeoutMs: Math.max(0, deadlineMs - system().monotonicMs()),
     async poll() {
       try {
         await access.call(MemberPromote, request);

@@ -23,7 +23,7 @@ import { checkMemberName } from "../init/validate.ts";
 import { queryTlsReport } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
-import { runChild } from "../run-child.ts";
+import { system } from "../system.ts";
 import { recordPeerUrls } from "./add-member.ts";
 import { readJoinFile, type TlsJoinFile, writeJoinFile } from "./join-file.ts";
 import { issueForMachines } from "./machine-certificates.ts";
@@ -231,7 +231,7 @@ async function runRemotely(target: Target, options: TlsMoveOptions): Promise<voi
   const { name, address: host } = target;
   const ssh = expandCommand(options.sshCommand, { name, host, shown: name });
   const command = `${ssh} etcdctl init --from /dev/stdin --yes <${shellQuote(pathOf(options, target))}`;
-  const end = await runChild(["/bin/sh", "-c", command], options.env, { isDiagnostic: true });
+  const end = await system().runChild(["/bin/sh", "-c", command], options.env, { isDiagnostic: true });
   if (end.kind !== "succeeded") throw new AdminError(`"${command}" failed: ${end.text}`);
   recordChange(`${name} has used its join file`);
 }

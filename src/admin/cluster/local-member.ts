@@ -8,10 +8,11 @@ import { DependentUnits } from "../dependent-units.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { type JoinPlan, joinSettings } from "../init/plan.ts";
-import { type Environment, runChild } from "../run-child.ts";
+import type { Environment } from "../run-child.ts";
 import { explainStart, findUnitName } from "../service.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
+import { system } from "../system.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 
@@ -142,7 +143,7 @@ async function systemctl(
   { env, waitMs }: { readonly env: Environment; readonly waitMs?: number },
   ...args: string[]
 ): Promise<void> {
-  const end = await runChild(["systemctl", ...args], env, { isDiagnostic: true, timeoutMs: waitMs });
+  const end = await system().runChild(["systemctl", ...args], env, { isDiagnostic: true, timeoutMs: waitMs });
   if (end.kind === "succeeded") return recordChange(`systemctl ${args.join(" ")}`);
   throw new AdminError(`systemctl ${args.join(" ")}: ${end.text}`);
 }

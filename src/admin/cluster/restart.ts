@@ -3,6 +3,7 @@
 import { formatGoDuration } from "../../platform/base/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
+import { system } from "../system.ts";
 import { type ClusterAccess, findLeader, type MemberReport, type ProcessInfo } from "./cluster-access.ts";
 import { findLocalMember } from "./local-member.ts";
 import type { LocalOptions, TaskOptions } from "./options.ts";
@@ -129,12 +130,12 @@ async function restartOne(member: Running, context: Context & { readonly reporte
     await access.transferLeadership(present, members);
   }
   const cluster = await access.clusterVersion(present.endpoint!);
-  const beganMs = performance.now();
+  const beganMs = system().monotonicMs();
   await restarter.restart(member, reporter);
   const { startedAtSeconds } = member.process;
   const process = await access.waitForRestart(member, startedAtSeconds, timeoutMs);
   const after = await access.waitUntilHealthy(timeoutMs);
-  const tookMs = performance.now() - beganMs;
+  const tookMs = system().monotonicMs() - beganMs;
   const returned = after.find(({ id }) => id === member.id)!;
   const { version } = returned.status!;
   const step = { from: member.status!.version, to: version, cluster, ...process };

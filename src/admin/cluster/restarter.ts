@@ -9,8 +9,9 @@ import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { serviceFile } from "../init/plan.ts";
 import type { Reporter } from "../reporter.ts";
-import { type Environment, runChild } from "../run-child.ts";
+import type { Environment } from "../run-child.ts";
 import { explainStart, findUnitName } from "../service.ts";
+import { system } from "../system.ts";
 import type { MemberReport } from "./cluster-access.ts";
 
 /** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
@@ -50,7 +51,10 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
         reporter.info("restart it there, for example with: systemctl restart etcd");
         return;
       }
-      const [unit, running] = [findUnit(member), runChild(["/bin/sh", "-c", command], env, { isDiagnostic: true })];
+      const [unit, running] = [
+        findUnit(member),
+        system().runChild(["/bin/sh", "-c", command], env, { isDiagnostic: true }),
+      ];
       const end = await (unit === undefined ? running : explainStart(unit, running));
       if (end.kind === "succeeded") return recordChange(`${member.name} is restarted`);
       throw new AdminError(`"${command}" failed: ${end.text}`);

@@ -2,7 +2,6 @@
 // clients, but respond at their peer addresses. Upstream etcd members do not report their position there, but their
 // vote requests contain it.
 
-import { setTimeout as pause } from "node:timers/promises";
 import type { ClusterMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
@@ -15,6 +14,7 @@ import {
   queryUpstreamVersion,
 } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
+import { system } from "../system.ts";
 import { WaitNotes } from "../waiting.ts";
 import { describeMember } from "./cluster-access.ts";
 
@@ -117,15 +117,15 @@ export async function awaitVoteRequests(
 ): Promise<Survey> {
   const tls = getPeerTls(settings);
   const isMissing = (member: Survivor) => member.has === "unreported" && isAwaited(member);
-  const startedMs = performance.now();
+  const startedMs = system().monotonicMs();
   let members = surveyed;
   const endMs = startedMs + Math.min(timeoutMs, candidacyMs);
   const notes = new WaitNotes("the log positions of upstream members");
-  while (members.some(isMissing) && performance.now() < endMs) {
+  while (members.some(isMissing) && system().monotonicMs() < endMs) {
     const names = members.filter(isMissing).map(({ shown }) => shown);
     notes.reason = `no vote request from ${names.join(", ")} yet`;
-    await pause(pollIntervalMs);
-    const askedMs = performance.now();
+    await system().sleep(pollIntervalMs);
+    const askedMs = system().monotonicMs();
     const state = await queryPeerState(tls, survey.peerUrl);
     const candidates = typeof state === "string" ? [] : (state.candidates ?? []);
     // Ignore earlier vote requests: the candidate's log may have grown since.

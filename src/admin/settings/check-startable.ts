@@ -4,9 +4,10 @@ import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
-import { type CheckResult, checkConf, tlsFileFlag } from "../check-conf.ts";
+import { type CheckResult, tlsFileFlag } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
+import { system } from "../system.ts";
 import type { MachineConfig } from "./machine-config.ts";
 
 /** Formats the findings that are not "fine", the most severe first. */
@@ -44,7 +45,7 @@ export async function checkStartable(config: MachineConfig, options: CheckOption
   if (configFile !== undefined) await writeFile(copy, configFile.bytes);
   const redirect = (word: string): string =>
     word.replace(/^--?config-file=/, "") === configFile?.path ? word.slice(0, -configFile.path.length) + copy : word;
-  const checked = await checkConf(argv.map(redirect), env, {
+  const checked = await system().checkConf(argv.map(redirect), env, {
     variables: new Map([...variables].map(([name, value]) => [name, redirect(value)])),
     cwd: config.unit.workingDirectory,
   });

@@ -1,0 +1,47 @@
+// What the operations use of their machine besides its files: the clock, the network and child processes. The simulator
+// replaces all of it, and gives each machine a directory of its own.
+import { AsyncLocalStorage } from "node:async_hooks";
+import {
+  type ClientOptions,
+  httpGet,
+  LightClient,
+  resolveClientSettings,
+  type UnaryCaller,
+} from "../client/light/index.ts";
+import type { checkConf } from "./check-conf.ts";
+import type { runChild } from "./run-child.ts";
+
+export interface System {
+  monotonicMs(): number;
+  sleep(delayMs: number): Promise<void>;
+  /** Does not connect yet. @throws {Error} for invalid options */
+  openClient(options: ClientOptions): UnaryCaller;
+  /** Sends a GET request to the first endpoint. @throws {Error} without a complete response */
+  httpGet(options: ClientOptions, request: Omit<Parameters<typeof httpGet>[1], "tls">): ReturnType<typeof httpGet>;
+  readonly runChild: typeof runChild;
+  readonly checkConf: typeof checkConf;
+}
+
+/** Every command loads this file, so the modules for child processes are loaded on demand. */
+const realSystem: System = {
+  monotonicMs: () => performance.now(),
+  sleep: (delayMs) => new Promise((resolve) => setTimeout(resolve, delayMs)),
+  openClient: (options) => new LightClient(options),
+  httpGet(options, request) {
+    const { endpoints, tls } = resolveClientSettings(options);
+    return httpGet(endpoints[0]!, { ...request, tls });
+  },
+  runChild: async (...args) => (await import("./run-child.ts")).runChild(...args),
+  checkConf: async (...args) => (await import("./check-conf.ts")).checkConf(...args),
+};
+
+const systems = new AsyncLocalStorage<System>();
+
+/** The system of the running operation. It is not a parameter, so that no function can forget to pass it on. */
+export function system(): System {
+  return systems.getStore() ?? realSystem;
+}
+
+export function withSystem<T>(replacement: System, work: () => T): T {
+  return systems.run(replacement, work);
+}
