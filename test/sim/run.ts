@@ -1,7 +1,9 @@
 // `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--damage | --disaster | --proxies |
-// --forwarding] [--trace]`: clusters in simulated time, one for each seed from the given one on. The same seed repeats
-// a run exactly. Exit 1 with the seed, the failed check and the end of the trace.
+// --forwarding | --admin] [--trace]`: clusters in simulated time, one for each seed from the given one on. The same seed
+// repeats a run exactly. Exit 1 with the seed, the failed check and the end of the trace.
+
 import { parseArgs } from "node:util";
+import { AdminRun } from "./admin/admin-run.ts";
 import { describeFailure, summary } from "./cluster/report.ts";
 import { type RunReport, SimulatedCluster } from "./cluster/simulated-cluster.ts";
 import { DisasterRun } from "./disaster/disaster-run.ts";
@@ -17,13 +19,14 @@ const { values } = parseArgs({
     disaster: { type: "boolean", default: false },
     proxies: { type: "boolean", default: false },
     forwarding: { type: "boolean", default: false },
+    admin: { type: "boolean", default: false },
     trace: { type: "boolean", default: false },
     "until-failure": { type: "boolean", default: false },
   },
 });
 const firstSeed = values.seed === undefined ? Math.floor(Date.now() % 1_000_000_000) : Number(values.seed);
 const Proxied = values.forwarding ? ForwardingRun : values.proxies ? ProxyRun : undefined;
-const Simulation = Proxied ?? (values.disaster ? DisasterRun : SimulatedCluster);
+const Simulation = Proxied ?? (values.admin ? AdminRun : values.disaster ? DisasterRun : SimulatedCluster);
 /** A run with this many seeds has to reach every rare state. */
 const longRunSeeds = 2_000;
 const reports: RunReport[] = [];

@@ -6,6 +6,10 @@ import type { Machine } from "../world/machine.ts";
 import type { Site } from "./site.ts";
 
 const anything = "any value";
+/** It applies if a run enables authentication. */
+const root = { user: "root", revision: 1_000 };
+
+type LedgerDeps = Pick<Site, "random" | "plan" | "connection">;
 
 interface Write {
   /** Undefined for a delete. */
@@ -20,10 +24,10 @@ interface Write {
  */
 export class Ledger {
   operations = 0;
-  readonly #site: Site;
+  readonly #site: LedgerDeps;
   readonly #writes = new Map<string, Write[]>();
 
-  constructor(site: Site) {
+  constructor(site: LedgerDeps) {
     this.#site = site;
   }
 
@@ -39,8 +43,8 @@ export class Ledger {
     this.operations++;
     const response = await connection.call(machine, async (member) => {
       this.#historyOf(key).push(write);
-      if (value === undefined) await member.kv.deleteRange(deleteOf({ kind: "delete", key, end: "" }));
-      else await member.kv.put(putOf({ kind: "put", key, value, lease: 0n }));
+      if (value === undefined) await member.kv.deleteRange(deleteOf({ kind: "delete", key, end: "" }), root);
+      else await member.kv.put(putOf({ kind: "put", key, value, lease: 0n }), root);
       return member.raft.committedIndex;
     });
     if (response.kind === "answered") write.acknowledgedAt = response.result;
@@ -52,7 +56,7 @@ export class Ledger {
     const request = rangeOf({ kind: "range", key, end: "", revision: 0, serializable: false });
     this.operations++;
     const response = await this.#site.connection.call(machine, async ({ kv }) => {
-      const [payload] = (await kv.range(request)).payloads;
+      const [payload] = (await kv.range(request, root)).payloads;
       return payload && decodePayload(payload).value.toString();
     });
     if (response.kind !== "answered") return false;

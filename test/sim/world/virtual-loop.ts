@@ -17,6 +17,8 @@ export class VirtualLoop {
   #nowMs = 0;
   #order = 0;
   readonly #heap: Event[] = [];
+  #holds = 0;
+  #resume: (() => void) | undefined;
 
   /** Milliseconds since the simulation began: true time, which no member's clock shows. */
   get nowMs(): number {
@@ -43,6 +45,16 @@ export class VirtualLoop {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
+  /** Stops time until the result is called, for work outside the simulation, such as on real files. */
+  hold(): () => void {
+    this.#holds++;
+    return () => {
+      if (--this.#holds > 0) return;
+      this.#resume?.();
+      this.#resume = undefined;
+    };
+  }
+
   /**
    * Runs until `isOver`, which is checked after each event. Rejects with an event's error, or if no events are left.
    */
@@ -56,6 +68,10 @@ export class VirtualLoop {
       };
       const step = (isLast: boolean): void => {
         if (isEnding) return;
+        if (this.#holds > 0) {
+          if (isLast) this.#resume = turn;
+          return;
+        }
         if (isOver()) {
           end(resolve);
           return;

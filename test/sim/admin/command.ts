@@ -1,0 +1,188 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { onDurableChange } from "../../../src/admin/durable-changes.ts";
+import { type System, withSystem } from "../../../src/admin/system.ts";
+import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { ClientError, type ClientOptions, Status, type UnaryCaller } from "../../../src/client/light/index.ts";
+import type { CliIo } from "../../../src/platform/cli/index.ts";
+import type { Process } from "../proxies/world.ts";
+import { findServer, openClient, toUrl } from "./client.ts";
+import { type Files, readFiles, restoreFiles } from "./files.ts";
+import type { Host } from "./host.ts";
+import { getPage } from "./pages.ts";
+import type { Site } from "./site.ts";
+
+export type Program = typeof runEtcdctl;
+
+/** A request that changes the cluster. */
+export interface Change {
+  readonly method: string;
+  readonly request: { readonly id?: bigint; readonly targetId?: bigint; readonly peerUrls?: readonly string[] };
+  /** The machine that gets it. */
+  readonly server: Host | undefined;
+}
+
+/** How a command meets its operator, and its faults. */
+export interface CommandHooks {
+  printed(line: string): void;
+  /** Called at the prompt, which is confirmed when this resolves. */
+  confirm(): Promise<void>;
+  /** Runs a shell command. @returns whether it succeeded */
+  runShell(text: string): Promise<boolean>;
+  /** Called before a change is sent. The result is called if the cluster has accepted it. */
+  sends(change: Change): () => void;
+  /** Called before, during and after each effect. @returns whether the command is killed there */
+  reaches(point: string): boolean;
+  losesResponse(isChange: boolean): boolean;
+}
+
+export interface Outcome {
+  readonly exit: number | "killed";
+  readonly lines: readonly string[];
+}
+
+const changingMethods = /^(Member(Add|Remove|Update|Promote)|MoveLeader|Downgrade)$/;
+const commands = new AsyncLocalStorage<Command>();
+
+onDurableChange((change) => commands.getStore()?.reach(`after: ${change}`));
+
+/**
+ * One run of the real `etcdctl` on a simulated machine. Virtual time stops while it works on its real files, and goes
+ * on while it waits for anything else.
+ */
+export class Command {
+  readonly #site: Site;
+  readonly #host: Host;
+  readonly #hooks: CommandHooks;
+  readonly #process: Process;
+  readonly #lines: string[] = [];
+  /** Rejects each operation for which the command waits. */
+  readonly #waits = new Set<(error: Error) => void>();
+  #release: (() => void) | undefined;
+  #filesAtKill: Files | undefined;
+  #hasExited = false;
+
+  constructor(site: Site, host: Host, hooks: CommandHooks) {
+    [this.#site, this.#host, this.#hooks] = [site, host, hooks];
+    this.#process = site.startProcess();
+  }
+
+  async run(args: readonly string[], program: Program = runEtcdctl): Promise<Outcome> {
+    const [site, host] = [this.#site, this.#host];
+    site.trace.add(site.mask(`${host.name}$ etcdctl ${args.join(" ")}`));
+    this.#release = site.loop.hold();
+    const exit = await commands.run(this, () =>
+      withSystem(this.#createSystem(), () => program(args, this.#createIo())),
+    );
+    this.#hasExited = true;
+    // The code of a killed command runs on until it has released its locks. What it has written since is undone.
+    if (this.#filesAtKill !== undefined) restoreFiles(host.directory, this.#filesAtKill);
+    this.#process.incarnation.end();
+    this.#release?.();
+    return { exit: this.#isKilled ? "killed" : exit, lines: this.#lines };
+  }
+
+  reach(point: string): void {
+    const masked = this.#site.mask(point);
+    if (this.#isKilled || this.#hasExited || !this.#hooks.reaches(masked)) return;
+    this.#site.trace.add(`${this.#host.name}: killed ${masked}`);
+    this.#filesAtKill = readFiles(this.#host.directory);
+    this.#process.incarnation.end();
+    this.#release ??= this.#site.loop.hold();
+    for (const reject of this.#waits) reject(new Error("killed"));
+  }
+
+  get #isKilled(): boolean {
+    return this.#filesAtKill !== undefined;
+  }
+
+  #wait<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#isKilled || this.#hasExited) return Promise.reject(new Error("killed"));
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    this.#waits.add(reject);
+    this.#release?.();
+    this.#release = undefined;
+    work().then(resolve, reject);
+    return promise.finally(() => {
+      this.#waits.delete(reject);
+      if (this.#waits.size === 0 && !this.#hasExited) this.#release ??= this.#site.loop.hold();
+    });
+  }
+
+  /** An effect that has begun goes on if the command is killed. */
+  #effect<T>(what: string, work: () => Promise<T>): Promise<T> {
+    this.reach(`before: ${what}`);
+    return this.#wait(() => {
+      const { random, loop } = this.#site;
+      const timer = loop.after(random.below(15), () => this.reach(`during: ${what}`));
+      return work().finally(() => timer.cancel());
+    });
+  }
+
+  #createSystem(): System {
+    const { clock, incarnation } = this.#process;
+    return {
+      monotonicMs: () => clock.monotonicMs(),
+      sleep: (delayMs) => this.#wait(() => incarnation.sleep(delayMs)),
+      openClient: (options) => this.#openClient(options),
+      httpGet: (options, { path }) =>
+        this.#wait(async () => {
+          await incarnation.sleep(1 + this.#site.random.below(3));
+          return getPage(this.#site, options, path);
+        }),
+      runChild: async (words) => {
+        const text = words.at(-1)!;
+        const isDone = await this.#effect(text, () => this.#hooks.runShell(text));
+        return isDone ? { kind: "succeeded" } : { kind: "failed", exitCode: 1, text: "exit status 1" };
+      },
+      checkConf: async () => ({ startable: true, findings: [] }),
+    };
+  }
+
+  #openClient(options: ClientOptions): UnaryCaller {
+    const caller = openClient(this.#site, this.#process, options);
+    return {
+      endpoints: caller.endpoints,
+      authenticate: (callOptions) => this.#wait(() => caller.authenticate(callOptions)),
+      close: () => caller.close(),
+      unary: (method, request, callOptions) => {
+        const [endpoint, isChange] = [options.endpoints[0]!, changingMethods.test(method.name)];
+        const change = { method: method.name, request, server: findServer(this.#site, toUrl(endpoint, options)) };
+        const call = async () => {
+          const accepted = isChange ? this.#hooks.sends(change as Change) : undefined;
+          const response = await caller.unary(method, request, callOptions);
+          accepted?.();
+          if (!this.#hooks.losesResponse(isChange)) return response;
+          this.#site.trace.add(`the response to ${method.name} is lost`);
+          throw new ClientError({ code: Status.unavailable, message: "error reading from server: EOF", endpoint });
+        };
+        const what = JSON.stringify(request, (_, value) => (typeof value === "bigint" ? `${value}` : value));
+        return isChange ? this.#effect(`${method.name} ${what}`, call) : this.#wait(call);
+      },
+    };
+  }
+
+  #createIo(): CliIo {
+    const [site, host] = [this.#site, this.#host];
+    const write = (text: Buffer | string): void => {
+      for (const line of text.toString().replace(/\n$/, "").split("\n")) {
+        // Notes about long waits follow the real clock.
+        if (this.#isKilled || /^ +waiting for |^Continue\?/.test(line)) continue;
+        this.#lines.push(line);
+        site.trace.add(site.mask(`${host.name}| ${line}`));
+        this.#hooks.printed(line);
+        if (line.startsWith("[")) this.reach(`before: ${line.replace(/^\S+ /, "")}`);
+      }
+    };
+    const output = { isTerminal: false, columns: 80, write };
+    const refuse = () => Promise.reject(new Error("the operator only confirms plans"));
+    const readLine = () => this.#wait(() => this.#hooks.confirm().then(() => "yes"));
+    return {
+      env: { ETCDCTL_FILE: host.at("etcd.conf"), XDG_STATE_HOME: host.at("state") },
+      stdin: { isTerminal: true, readLine, readAll: refuse, readSecret: refuse },
+      ...{ stdout: output, stderr: output },
+      nowMs: () => this.#process.clock.monotonicMs(),
+      date: () => new Date(this.#process.clock.wallMs()),
+      interrupted: () => new Promise(() => {}),
+    };
+  }
+}

@@ -1,0 +1,228 @@
+// One story for each command, with its variations. `Story` has the checks that hold for all of them.
+import { rmSync } from "node:fs";
+import { chance, pick, pickSome } from "../world/dice.ts";
+import { awaitHealthy, clientUrlOf, issueCertificate, makeLeader } from "./cluster.ts";
+import type { Outcome } from "./command.ts";
+import type { Host } from "./host.ts";
+import { restartFlags, sshFlags } from "./operator.ts";
+import { addressOf } from "./site.ts";
+import { type Story, serialOf } from "./story.ts";
+
+type Scenario = (story: Story) => Promise<void>;
+
+const wait = ["--wait", "30s"];
+const formatHosts = (hosts: readonly Host[]) =>
+  hosts.map(({ name, addresses }) => `${name}=${addresses.at(-1)}`).join();
+const saying = (pattern: RegExp) => (outcome: Outcome) => outcome.lines.some((line) => pattern.test(line));
+
+/** Otherwise the operator restarts members by hand. */
+const chooseRestart = ({ site }: Story): string[] => (chance(site.random, 600) ? restartFlags : []);
+
+async function begin(story: Story, sizes: readonly number[], spec: { isSecure?: boolean } = {}) {
+  const { site } = story;
+  const hosts = await story.begin({ size: pick(site.random, sizes), ...spec });
+  await makeLeader(site, pick(site.random, hosts), hosts);
+  return hosts;
+}
+
+/** Destroys the machines, and waits until the others have a leader. */
+async function lose(story: Story, lost: readonly Host[]): Promise<void> {
+  for (const host of lost) host.destroy();
+  story.members = story.members.filter((host) => !lost.includes(host));
+  await awaitHealthy(story.site, story.members);
+}
+
+function checkRevoked(story: Story, serialNumbers: readonly string[]): void {
+  if (!story.isSecure) return;
+  const areRevoked = serialNumbers.every((serialNumber) => story.isRevoked(serialNumber));
+  story.site.check(areRevoked, "the machines that have left are revoked", "");
+}
+
+const remove: Scenario = async (story) => {
+  const { random } = story.site;
+  const [own, ...others] = await begin(story, [3, 4, 5]);
+  const leaving = pickSome(random, others, 1 + random.below(others.length));
+  const serialNumbers = leaving.map(serialOf);
+  await lose(story, leaving.slice(0, random.below(Math.floor(others.length / 2) + 1)));
+  story.members = story.members.filter((host) => !leaving.includes(host));
+  const endpoints = await story.chooseEndpoints([clientUrlOf(own)]);
+  const args = ["cluster", "remove", leaving.map(({ name }) => name).join(), ...endpoints];
+  await story.complete(own, args);
+  await story.checkRepeatChangesNothing(own, args);
+  checkRevoked(story, serialNumbers);
+};
+
+const grow: Scenario = async (story) => {
+  const { site } = story;
+  const { random } = site;
+  const isHidden = chance(random, 200);
+  const [own] = await (isHidden ? story.begin({ size: 1, firstAddress: "127.0.0.1" }) : begin(story, [1, 2, 3]));
+  const urls = [clientUrlOf(own), ...(isHidden ? [`http://${addressOf(1)}:2379`] : [])];
+  if (isHidden) own.addresses.push(addressOf(1));
+  const added = [11, 12].slice(random.below(2)).map((number) => site.addHost(`m${number}`, addressOf(number)));
+  story.members.push(...added);
+  const place = ["--out", own.at("out"), "--address", addressOf(1), ...chooseRestart(story)];
+  const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...(await story.chooseEndpoints(urls))];
+  if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
+  await story.complete(own, args);
+  await story.checkRepeatChangesNothing(own, args);
+};
+
+function replaceArgs(story: Story, host: Host): string[] {
+  const endpoints = story.members.filter(({ name }) => name !== host.name).map(clientUrlOf);
+  const place = ["--address", host.addresses[0]!, "--data-dir", host.at("data")];
+  return ["init", "--replace", host.name, ...place, "--endpoints", endpoints.join(), ...wait];
+}
+
+const replace: Scenario = async (story) => {
+  const { site } = story;
+  const [issuer, ...others] = await begin(story, [3, 4, 5]);
+  const dead = pick(site.random, others);
+  const [serialNumber, address] = [serialOf(dead), dead.addresses[0]!];
+  const place = pick(site.random, ["old data", "new disk", "new machine", "new address"]);
+  site.count(`replacement with ${place}`);
+  await lose(story, [dead]);
+  const isSame = place === "old data" || place === "new disk";
+  const host = isSame ? dead : site.addHost(dead.name, address);
+  host.addresses = [place === "new address" ? addressOf(11) : address];
+  if (place === "new disk") rmSync(host.at("data"), { recursive: true });
+  if (story.isSecure) await issueCertificate(site, issuer, host);
+  story.members.push(host);
+  const args = replaceArgs(story, host);
+  await story.complete(host, args);
+  await story.checkRepeatChangesNothing(host, args);
+  checkRevoked(story, [serialNumber]);
+};
+
+const replaceLiveMember: Scenario = async (story) => {
+  const { site } = story;
+  const hosts = await story.begin({ size: 3, isSecure: false });
+  const [alive, id] = [hosts[2]!, hosts[2]!.memberId];
+  alive.rejectsClients = chance(site.random, 700);
+  const host = site.addHost(alive.name, addressOf(11));
+  const { lines } = await story.operator.run(host, [...replaceArgs(story, host), ...story.login]);
+  const isKept = hosts[0].members.some((member) => member.id === id);
+  site.check(isKept && /is alive/.test(lines.join()), "a live member is not replaced", site.mask(lines.join("\n")));
+  alive.rejectsClients = false;
+};
+
+const move: Scenario = async (story) => {
+  const { random } = story.site;
+  const hosts = await begin(story, [1, 2, 3, 3, 4]);
+  const [own] = hosts;
+  const moving = pickSome(random, hosts, 1 + random.below(3));
+  for (const [at, host] of moving.entries()) host.addresses.push(addressOf(11 + at));
+  const endpoints = await story.chooseEndpoints(own.addresses.map((address) => `http://${address}:2379`));
+  const place = ["--out", own.at("out"), ...chooseRestart(story)];
+  const args = ["cluster", "move", formatHosts(moving), ...place, ...wait, ...endpoints];
+  await story.complete(own, args);
+  await story.checkRepeatChangesNothing(own, args);
+  for (const host of moving) host.addresses.shift();
+};
+
+/** A further run restarts all members again, as it is meant to. */
+const restart: Scenario = async (story) => {
+  const hosts = await begin(story, [1, 2, 3, 3, 5]);
+  const starts = hosts.map((host) => host.starts);
+  const endpoints = await story.chooseEndpoints([clientUrlOf(hosts[0])]);
+  await story.complete(hosts[0], ["cluster", "restart", "--when-safe", ...chooseRestart(story), ...wait, ...endpoints]);
+  for (const [at, { name, starts: now, crashedAtMs }] of hosts.entries()) {
+    const count = now - starts[at]!;
+    story.site.check(count === 1 || (count > 1 && crashedAtMs > 0), "each member restarts once", `${name}: ${count}`);
+  }
+};
+
+const recoverArgs = (story: Story, host: Host): string[] => {
+  return ["cluster", "recover", "--out", host.at("out"), ...chooseRestart(story), ...wait];
+};
+
+const recover: Scenario = async (story) => {
+  const { site, operator, ledger } = story;
+  const hosts = await begin(story, [2, 3, 4, 4, 5, 5]);
+  const survivors = pickSome(site.random, hosts, Math.floor(hosts.length / 2));
+  const lost = hosts.filter((host) => !survivors.includes(host));
+  if (survivors.length > 1 && chance(site.random, 700)) {
+    // The first survivor misses writes. It returns while no member can send them.
+    survivors[0]!.crash();
+    await site.loop.sleep(5_000);
+    await makeLeader(site, lost[0]!, [...lost, ...survivors.slice(1)]);
+  }
+  const serialNumbers = lost.map(serialOf);
+  story.isWriting = false;
+  await site.loop.sleep(500);
+  const committed = new Map(survivors.map((host) => [host, host.member?.raft.committedIndex ?? 0]));
+  for (const host of lost) host.destroy();
+  story.members = survivors;
+  await site.loop.sleep(3_000);
+  for (const host of survivors) host.start();
+  await site.until(() => survivors.every(({ member }) => member !== undefined));
+  // A survivor that is down meanwhile is announced as lost, with the writes that only it has.
+  let announced = "";
+  operator.observers[2] = {
+    printed(line) {
+      announced = /their old data: (.*)/.exec(line)?.[1] ?? announced;
+    },
+    async confirm() {
+      for (const host of story.members.filter(({ name }) => announced.includes(`${name} `))) host.destroy();
+      story.members = story.members.filter(({ addresses }) => addresses.length > 0);
+    },
+  };
+  const isBehind = saying(/is ahead: .* run this command there/);
+  let [own, args] = [survivors[0]!, recoverArgs(story, survivors[0]!)];
+  if (isBehind(await story.complete(own, args, isBehind))) {
+    site.count("recovery refused on a survivor that is behind");
+    [own, args] = [survivors[1]!, recoverArgs(story, survivors[1]!)];
+    await story.complete(own, args);
+  }
+  ledger.giveUp(Math.max(...story.members.map((host) => committed.get(host)!)));
+  story.isWriting = true;
+  await story.checkRepeatChangesNothing(own, args);
+  checkRevoked(story, serialNumbers);
+};
+
+/** The machines that seemed lost return after a recovery has begun, but before it has changed its member. */
+const abandonRecovery: Scenario = async (story) => {
+  const { site, operator } = story;
+  const hosts = await begin(story, [3, 5]);
+  const [own, ...others] = hosts;
+  for (const host of others) host.crash();
+  await site.loop.sleep(3_000);
+  const args = recoverArgs(story, own);
+  const point = pick(site.random, [/after: .*\.recovering is written/, /after: .*RECOVER is written/]);
+  operator.observers = [{ reaches: (reached) => point.test(reached) }];
+  const { exit } = await operator.run(own, [...args, ...story.login]);
+  site.check(exit === "killed", "the recovery begins", `${exit}`);
+  for (const host of others) host.start();
+  await awaitHealthy(site, hosts);
+  operator.observers = [];
+  const { lines } = await operator.run(own, [...args, ...story.login]);
+  site.check(
+    lines[0]!.startsWith("Nothing to do"),
+    "a recovery ends if the quorum returns",
+    site.mask(lines.join("\n")),
+  );
+};
+
+const enableTls: Scenario = async (story) => {
+  const { random } = story.site;
+  const [own] = await begin(story, [1, 2, 3, 3], { isSecure: false });
+  const place = ["--out", own.at("out"), ...chooseRestart(story), ...(chance(random, 500) ? sshFlags : [])];
+  for (const flags of [[], ["--finish"]]) {
+    const args = ["cluster", "enable-tls", ...place, ...wait, ...flags];
+    await story.complete(own, args);
+    await story.checkRepeatChangesNothing(own, args);
+  }
+  story.isSecure = true;
+};
+
+/** A seed selects the scenario by its remainder, so that consecutive seeds cover all of them. */
+export const scenarios: readonly (readonly [string, Scenario])[] = [
+  ["remove", remove],
+  ["grow", grow],
+  ["replace", replace],
+  ["move", move],
+  ["restart", restart],
+  ["recover", recover],
+  ["enable-tls", enableTls],
+  ["refusals", (story) => pick(story.site.random, [replaceLiveMember, abandonRecovery])(story)],
+];
