@@ -1,11 +1,11 @@
 // Finds the members of this machine's cluster, without needing a quorum or a login. ETCD_INITIAL_CLUSTER is used only
 // as a last resort, because the first membership change makes it outdated.
 
-import { includesUrl } from "../platform/address/index.ts";
 import { type ClusterMember, formatHexId } from "../platform/base/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { readMovedPeers, readRecordedMembers } from "../platform/host/index.ts";
-import { getPeerTls, localPeerUrls, type PeerState, queryPeerMembers, queryPeerState } from "./peer-queries.ts";
+import { hasOwnPeerUrl, isOwnMember, type PeerView, queryOwnViews, queryPeerViews } from "./observe/peer-members.ts";
+import { getPeerTls } from "./peer-queries.ts";
 
 interface KnownMember extends Omit<ClusterMember, "id"> {
   /** Undefined if the list is from the settings, which have no client URLs either. */
@@ -26,28 +26,21 @@ export interface KnownMembers {
   readonly source: MembersSource;
 }
 
-interface Report {
-  readonly peerUrl: string;
-  readonly members: readonly ClusterMember[];
-  /** Undefined for upstream etcd. */
-  readonly state: PeerState | undefined;
-}
-
 /** Never fails: a source that cannot be read is skipped. */
 export async function findKnownMembers(settings: Settings): Promise<KnownMembers> {
-  const local = (await queryAll(settings, localPeerUrls(settings))).find((report) => isFromOwnMember(settings, report));
-  const fromReport = (report: Report): KnownMembers => ({
-    members: report.members,
-    source: { kind: "member", peerUrl: report.peerUrl, isLocal: report === local },
+  const [local] = await queryOwnViews(settings);
+  const fromView = (view: PeerView): KnownMembers => ({
+    members: view.members,
+    source: { kind: "member", peerUrl: view.peerUrl, isLocal: view === local },
   });
-  if (local !== undefined && local.state?.leader !== "0") return fromReport(local);
+  if (local !== undefined && local.state?.leader !== "0") return fromView(local);
   // A member without a leader may have missed changes.
-  const known = local === undefined ? await recall(settings) : fromReport(local);
-  const others = [...known.members, ...listConfigured(settings)].filter((member) => !isOwn(settings, member));
-  const reports = await queryAll(settings, [...new Set(others.flatMap(({ peerUrls }) => peerUrls))]);
-  const related = reports.filter((report) => isSameCluster(report, { settings, known }));
+  const known = local === undefined ? await recall(settings) : fromView(local);
+  const others = [...known.members, ...listConfigured(settings)].filter((member) => !isOwnMember(settings, member));
+  const views = await queryPeerViews(getPeerTls(settings), [...new Set(others.flatMap(({ peerUrls }) => peerUrls))]);
+  const related = views.filter((view) => isSameCluster(view, { settings, known }));
   const [newest] = [...(local === undefined ? [] : [local]), ...related].sort(byNewestLog);
-  return newest === undefined ? known : fromReport(newest);
+  return newest === undefined ? known : fromView(newest);
 }
 
 /** Returns a phrase that names the source in messages. */
@@ -62,21 +55,6 @@ export function describeMembersSource(source: MembersSource): string {
     case "settings":
       return "ETCD_INITIAL_CLUSTER";
   }
-}
-
-async function queryAll(settings: Settings, peerUrls: readonly string[]): Promise<Report[]> {
-  const tls = getPeerTls(settings);
-  const reports = await Promise.all(
-    peerUrls.map(async (peerUrl) => {
-      const [members, state] = await Promise.all([
-        queryPeerMembers(tls, peerUrl).catch(() => []),
-        queryPeerState(tls, peerUrl),
-      ]);
-      return { peerUrl, members, state: typeof state === "string" ? undefined : state };
-    }),
-  );
-  // A member that has just joined knows no members yet.
-  return reports.filter(({ members }) => members.length > 0);
 }
 
 async function recall(settings: Settings): Promise<KnownMembers> {
@@ -103,34 +81,19 @@ function listConfigured({ initialCluster }: Settings): KnownMember[] {
   });
 }
 
-function hasOwnPeerUrl({ initialAdvertisePeerUrls }: Settings, { peerUrls }: KnownMember): boolean {
-  return initialAdvertisePeerUrls.some(({ href }) => includesUrl(peerUrls, href));
-}
-
-/** Matches by name, since a move changes the URLs. A member that has not started has no name and is matched by URL. */
-function isOwn(settings: Settings, member: KnownMember): boolean {
-  return member.name === "" ? hasOwnPeerUrl(settings, member) : member.name === settings.name;
-}
-
-/** Another member may be using the port while this machine's is stopped. */
-function isFromOwnMember(settings: Settings, { members, state }: Report): boolean {
-  const own = members.find((member) => isOwn(settings, member));
-  return own !== undefined && (state === undefined || state.member === formatHexId(own.id));
-}
-
 /**
- * Whether the report is from this machine's cluster. An old address may now belong to an unrelated or a restored
- * cluster, and neither shares a member ID with this cluster. If no IDs are known, the report must list this machine's
+ * Whether the view is from this machine's cluster. An old address may now belong to an unrelated or a restored
+ * cluster, and neither shares a member ID with this cluster. If no IDs are known, the view must list this machine's
  * member by name and peer URL.
  */
 function isSameCluster(
-  { members }: Report,
+  { members }: PeerView,
   { settings, known }: { readonly settings: Settings; readonly known: KnownMembers },
 ): boolean {
   if (known.source.kind !== "settings") return members.some(({ id }) => known.members.some((one) => one.id === id));
-  return members.some((member) => isOwn(settings, member) && hasOwnPeerUrl(settings, member));
+  return members.some((member) => isOwnMember(settings, member) && hasOwnPeerUrl(settings, member));
 }
 
-function byNewestLog({ state: a }: Report, { state: b }: Report): number {
+function byNewestLog({ state: a }: PeerView, { state: b }: PeerView): number {
   return (b?.lastTerm ?? 0) - (a?.lastTerm ?? 0) || (b?.lastIndex ?? 0) - (a?.lastIndex ?? 0);
 }

@@ -2,7 +2,7 @@
 // certificate of this machine's member is enough.
 
 import { formatHostPort, isWildcard } from "../platform/address/index.ts";
-import { type ClusterMember, type TlsReport, tlsReportPath } from "../platform/base/index.ts";
+import { type TlsReport, tlsReportPath } from "../platform/base/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { fetchPage, type Page } from "./fetch-page.ts";
 
@@ -37,13 +37,6 @@ export function localPeerUrls({ listenPeerUrls }: Settings, address?: string): r
     return hosts.map((host) => `${url.scheme}://${formatHostPort(host, url.port)}`);
   });
   return [...new Set(places)];
-}
-
-/** The member list according to the member at `peerUrl`. @throws {Error} */
-export async function queryPeerMembers(tls: PeerTls | undefined, peerUrl: string): Promise<readonly ClusterMember[]> {
-  const { status, text } = await queryPeer(tls, peerUrl, "/members");
-  if (status !== 200) throw new Error(`${peerUrl} returned status ${status}`);
-  return (await import("../store/membership/index.ts")).decodeMembers(text);
 }
 
 /** The state of a member's log and store. IDs are hex. */

@@ -5,9 +5,10 @@ import { includesUrl } from "../../platform/address/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
+import type { MemberReport } from "../observe/member-report.ts";
 import { pollUntil } from "../poll.ts";
 import { system } from "../system.ts";
-import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
 import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];

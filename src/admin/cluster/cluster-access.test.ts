@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakeServer, unaryHandler } from "../../client/core/testing/fake-server.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
+import type { MemberReport } from "../observe/member-report.ts";
+import { ClusterAccess } from "./cluster-access.ts";
 
 const { HashKV, Status } = services["etcdserverpb.Maintenance"];
 const { HashKVResponse, ResponseHeader, StatusResponse } = etcdserverpb;

@@ -1,7 +1,12 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 
-import { ClientError, formatUpstreamError, type UnaryCaller, withRealMembers } from "../../client/light/index.ts";
-import { urlHost } from "../../platform/address/index.ts";
+import {
+  ClientError,
+  formatUpstreamError,
+  Status as StatusCode,
+  type UnaryCaller,
+  withRealMembers,
+} from "../../client/light/index.ts";
 import { judgeHashes } from "../../platform/base/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
@@ -9,6 +14,7 @@ import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { fetchHashes } from "../observe/hashes.ts";
+import { describeMember, findLeader, listOutages, listProblems, type MemberReport } from "../observe/member-report.ts";
 import { pollUntil } from "../poll.ts";
 import { findRelease, readMetrics } from "../server-metrics.ts";
 
@@ -18,25 +24,6 @@ const { Alarm, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
 /** Transient errors: an election, or members connected for less than five seconds. */
 const transientError =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
-/** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
-const entriesBehindMax = 500;
-
-export interface MemberReport {
-  readonly id: bigint;
-  readonly name: string;
-  /** How messages name the member, such as "m1 (10.0.0.1)". */
-  readonly shown: string;
-  /** The host of the member's client URL or, before it has started, of its peer URL. */
-  readonly host: string;
-  readonly peerUrls: readonly string[];
-  readonly clientUrls: readonly string[];
-  readonly isLearner: boolean;
-  /** The endpoint that responded; undefined if none did. */
-  readonly endpoint: string | undefined;
-  readonly status: etcdserverpb.StatusResponse | undefined;
-  /** Why there is no status. */
-  readonly failure: string | undefined;
-}
 
 export interface ProcessInfo {
   /** The start time of the process, which is used to detect a restart. */
@@ -50,11 +37,14 @@ export interface ProcessInfo {
  * The client that cluster operations use to query members, change the membership and wait for health. Each call opens
  * its own connection. The endpoints of members that respond are remembered, so that an operation can continue while the
  * member at the original endpoint is down.
+ *
+ * The first member list decides which cluster this is. From then on, an endpoint of another one counts as unreachable.
  */
 export class ClusterAccess {
   readonly #connect: ConnectOptions;
   /** The endpoints from the command line come first, because advertised URLs may be on an unreachable network. */
   readonly #endpoints: Set<string>;
+  #clusterId: bigint | undefined;
 
   constructor(connect: ConnectOptions) {
     const { clientOptions } = connect;
@@ -68,6 +58,11 @@ export class ClusterAccess {
     return [...this.#endpoints];
   }
 
+  /** In hex. Undefined before the first member list. */
+  get clusterId(): string | undefined {
+    return this.#clusterId?.toString(16);
+  }
+
   /**
    * Tries each endpoint in turn until one responds.
    * @throws {ClientError} the last error, preferring one from a server that was reached
@@ -76,6 +71,10 @@ export class ClusterAccess {
     let last: ClientError | undefined;
     for (const endpoint of this.#endpoints) {
       try {
+        // The response to a change would show too late that the endpoint belongs to another cluster.
+        if (this.#clusterId !== undefined && method.path !== MemberList.path) {
+          await this.callAt(endpoint, MemberList, MemberList.request.create());
+        }
         return await this.callAt(endpoint, method, request);
       } catch (error) {
         if (!(error instanceof ClientError && error.isTransient)) throw error;
@@ -85,13 +84,17 @@ export class ClusterAccess {
     throw last;
   }
 
-  callAt<Request, Response>(
+  async callAt<Request, Response>(
     endpoint: string,
     method: MethodDescriptor<Request, Response>,
     request: Request,
   ): Promise<Response> {
     const work = (caller: UnaryCaller) => caller.unary(method, request, withRealMembers(this.#connect.options));
-    return withEndpoint(this.#connect, endpoint, work);
+    const response = await withEndpoint(this.#connect, endpoint, work);
+    const clusterId = (response as { readonly header?: etcdserverpb.ResponseHeader }).header?.clusterId;
+    if (!clusterId || clusterId === (this.#clusterId ?? clusterId)) return response;
+    const message = `${endpoint} belongs to another cluster, ${clusterId.toString(16)}`;
+    throw new ClientError({ code: StatusCode.unavailable, message });
   }
 
   /** Like `call`, but retries transient errors. @throws {AdminError} */
@@ -127,6 +130,7 @@ export class ClusterAccess {
       const text = `cannot get the members from ${this.endpoints.join(", ")}: ${formatUpstreamError(error)}`;
       throw new AdminError(text, { kind: "unreachable", cause: error });
     });
+    this.#clusterId ??= list.header?.clusterId || undefined;
     const given = await Promise.all(this.endpoints.map((endpoint) => this.#getStatus(endpoint)));
     const byId = new Map(
       given.flatMap((seen) => (seen.status === undefined ? [] : [[seen.status.header!.memberId, seen] as const])),
@@ -224,27 +228,9 @@ export class ClusterAccess {
     return members.filter(({ id, status }) => status !== undefined || isConnected(id));
   }
 
-  /** Reasons why changing the cluster is unsafe, one line each; empty if it is healthy. */
-  async findProblems(members: readonly MemberReport[]): Promise<string[]> {
-    const silent = members.filter(({ status }) => status === undefined);
-    if (silent.length > 0) return silent.map(({ shown, failure }) => `${shown}: ${failure}`);
-    const leader = findLeader(members);
-    if (leader === undefined) return ["the members do not agree on a leader"];
-    // This request also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until it
-    // applies one.
-    const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
-    const { alarms } = await this.call(Alarm, request);
-    const corrupt = alarms.filter(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT);
-    if (corrupt.length > 0) {
-      return [
-        "there is a CORRUPT alarm: stop the member whose data differs, if any, and run etcdctl alarm disarm first",
-      ];
-    }
-    const target = leader.status!.raftAppliedIndex;
-    return members
-      .map(({ shown, status }) => ({ shown, behind: target - status!.raftAppliedIndex }))
-      .filter(({ behind }) => behind > entriesBehindMax)
-      .map(({ shown, behind }) => `${shown} is ${behind} log entries behind`);
+  /** This also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until then. */
+  async listAlarms(): Promise<readonly etcdserverpb.AlarmMember[]> {
+    return (await this.call(Alarm, etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET }))).alarms;
   }
 
   /**
@@ -261,7 +247,9 @@ export class ClusterAccess {
       timeoutMs,
       poll: async () => {
         const members = await this.members();
-        const problems = await this.findProblems(members.filter((member) => !except(member)));
+        const needed = members.filter((member) => !except(member));
+        const outages = listOutages(needed);
+        const problems = outages.length > 0 ? outages : listProblems(needed, await this.listAlarms());
         if (problems.length > 0) throw new Error(problems.join("; "));
         return members;
       },
@@ -271,8 +259,7 @@ export class ClusterAccess {
   /** A member disarms the CORRUPT alarm that it has raised for its own data, but cannot once it has been removed. */
   async disarmRemoved(): Promise<void> {
     const { AlarmAction, AlarmRequest, AlarmType } = etcdserverpb;
-    const { alarms } = await this.call(Alarm, AlarmRequest.create({ action: AlarmAction.GET }));
-    for (const { memberId, alarm } of alarms) {
+    for (const { memberId, alarm } of await this.listAlarms()) {
       // ID 0 stands for the whole cluster.
       if (alarm !== AlarmType.CORRUPT || memberId === 0n) continue;
       if ((await this.members()).some(({ id }) => id === memberId)) continue;
@@ -342,21 +329,3 @@ function formatRequest(request: unknown): string {
 type Seen = Pick<MemberReport, "endpoint" | "status" | "failure">;
 
 const appliedOf = ({ status }: MemberReport) => status?.raftAppliedIndex ?? 0;
-
-/** Undefined unless all responding members agree on the leader. */
-export function findLeader(members: readonly MemberReport[]): MemberReport | undefined {
-  const ids = new Set(members.flatMap(({ status }) => (status ? [status.leader] : [])));
-  return ids.size === 1 ? members.find(({ id }) => ids.has(id)) : undefined;
-}
-
-/** How messages name a member. */
-export function describeMember({
-  clientUrls,
-  id,
-  name: given,
-  peerUrls,
-}: Pick<MemberReport, "clientUrls" | "id" | "name" | "peerUrls">): Pick<MemberReport, "host" | "name" | "shown"> {
-  const host = urlHost(clientUrls[0] ?? peerUrls[0]!);
-  const name = given || id.toString(16);
-  return { host, name, shown: `${name} (${host})` };
-}

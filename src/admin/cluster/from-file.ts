@@ -10,7 +10,7 @@ import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import type { JoinPlan } from "../init/plan.ts";
-import { queryPeer, queryPeerMembers } from "../peer-queries.ts";
+import { type PeerView, queryPeerView } from "../observe/peer-members.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
 import { type CheckOptions, checkStartable } from "../settings/check-startable.ts";
@@ -59,7 +59,7 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   const isForeign =
     cluster === undefined
       ? written.length > 0 && (await trustsOtherCa(directory, files))
-      : cluster.id !== ids?.clusterId;
+      : cluster.clusterId !== ids?.clusterId;
   if (ids !== undefined && isForeign) {
     const text = `the join file is for another cluster than the data in ${plan.dataDir}, of cluster ${ids.clusterId}`;
     throw new AdminError(`${text}: check on which machine the file was written`);
@@ -111,19 +111,12 @@ async function hasJoined(file: JoinFile, plan: JoinPlan): Promise<boolean> {
 }
 
 /** Queries the cluster of the file with its certificates, without installing them. Undefined if no member responds. */
-async function queryCluster(
-  { certificates, peerUrls }: JoinFile,
-  plan: JoinPlan,
-): Promise<{ readonly id: string | undefined; readonly members: readonly ClusterMember[] } | undefined> {
+async function queryCluster({ certificates, peerUrls }: JoinFile, plan: JoinPlan): Promise<PeerView | undefined> {
   await using directory = await mkdtempDisposable(join(tmpdir(), "etcdctl-"));
   const embedded = Object.entries(certificates);
   for (const [name, base64] of embedded) await writeFile(join(directory.path, name), base64, "base64");
   const tls = tlsOfMember(embedded.length === 0 ? plan : { ...plan, certificates: directory.path });
-  const query = async (url: string) => ({
-    members: await queryPeerMembers(tls, url),
-    id: (await queryPeer(tls, url, "/members")).clusterId,
-  });
-  return await Promise.any(peerUrls.map(query)).catch(() => undefined);
+  return await Promise.any(peerUrls.map((url) => queryPeerView(tls, url))).catch(() => undefined);
 }
 
 async function addressStep(options: SetupOptions & CheckOptions, addresses: ConfValues): Promise<Step> {
@@ -172,7 +165,7 @@ async function membersAtAny(peerUrls: readonly string[], plan: JoinPlan): Promis
   let last = new Error("the join file lists no member");
   for (const peerUrl of peerUrls) {
     try {
-      return await queryPeerMembers(tlsOfMember(plan), peerUrl);
+      return (await queryPeerView(tlsOfMember(plan), peerUrl)).members;
     } catch (error) {
       last = error as Error;
     }

@@ -13,7 +13,7 @@ import { invalidArgument, ioFailure } from "../error.ts";
 import type { PortableSettings } from "../init/operator-settings.ts";
 import { type JoinPlan, type Ports, url } from "../init/plan.ts";
 import { parseHosts } from "../init/validate.ts";
-import type { MemberReport } from "./cluster-access.ts";
+import type { MemberReport } from "../observe/member-report.ts";
 import { parsePort } from "./local-member.ts";
 
 /** PEM and DER texts in base64, by the name of their file in the directory for certificates. */

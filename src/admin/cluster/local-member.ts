@@ -8,12 +8,12 @@ import { DependentUnits } from "../dependent-units.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { type JoinPlan, joinSettings } from "../init/plan.ts";
+import type { MemberReport } from "../observe/member-report.ts";
 import type { Environment } from "../run-child.ts";
 import { explainStart, findUnitName } from "../service.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
 import { system } from "../system.ts";
-import type { MemberReport } from "./cluster-access.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 
 type Role = "member" | "proxy";

@@ -6,7 +6,7 @@ import { stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
-import { type ClusterMember, errorMessage, formatHexId } from "../../platform/base/index.ts";
+import { type ClusterMember, errorMessage } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   actAs,
@@ -22,7 +22,8 @@ import { readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
-import { getPeerTls, localPeerUrls, type PeerTls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
+import { type PeerView, queryOwnViews, queryPeerViews } from "../observe/peer-members.ts";
+import { getPeerTls, type PeerTls } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { findUnitName } from "../service.ts";
 import { editAddresses } from "./edit-addresses.ts";
@@ -76,28 +77,10 @@ function remoteInstructions(options: JoinFileOptions, others: readonly JoinFile[
   return ["on the other machines:", ...others.flatMap((file) => joinInstructions(options, file))];
 }
 
-/**
- * The response of this machine's member, if it runs. After a swap of addresses, another member responds at its former
- * one, and may have replayed only a part of its member list.
- */
-async function queryLocalMember(
-  settings: Settings,
-  address?: string,
-): Promise<{ readonly members: readonly ClusterMember[]; readonly hasLeader: boolean } | undefined> {
-  const tls = getPeerTls(settings);
-  for (const peerUrl of localPeerUrls(settings, address)) {
-    const members = await queryPeerMembers(tls, peerUrl).catch(() => []);
-    const own = members.find(({ name }) => name === settings.name);
-    if (own === undefined) continue;
-    const state = await queryPeerState(tls, peerUrl);
-    if (typeof state !== "string") {
-      if (state.member === formatHexId(own.id)) return { members, hasLeader: state.leader !== "0" };
-    } else if (state === "unknown" && (await isOccupied(memberPaths(settings.dataDir).upstreamStore))) {
-      // Upstream etcd does not say which member it is.
-      return { members, hasLeader: false };
-    }
-  }
-  return undefined;
+/** The view of this machine's member, if it runs. A response without a member ID needs upstream's data here. */
+async function queryLocalMember(settings: Settings, address?: string): Promise<PeerView | undefined> {
+  const isUpstream = await isOccupied(memberPaths(settings.dataDir).upstreamStore);
+  return (await queryOwnViews(settings, address)).find(({ state }) => isUpstream || state !== undefined);
 }
 
 /** The member list according to this machine's member, running or stopped. @throws {AdminError} */
@@ -159,7 +142,7 @@ function checkAddressIsLocal({ address, name }: JoinFile): void {
 async function checkNoQuorum(settings: Settings, own: JoinFile): Promise<void> {
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   if (advertised.includes(formatPeerUrl(own))) return;
-  if (!(await queryLocalMember(settings))?.hasLeader) return;
+  if (((await queryLocalMember(settings))?.state?.leader ?? "0") === "0") return;
   throw new AdminError("the cluster has a leader: omit --offline to move the members while it runs");
 }
 
@@ -234,10 +217,10 @@ function waitForQuorum(file: JoinFile, tls: PeerTls | undefined, timeoutMs: numb
     what: "a quorum",
     timeoutMs,
     async poll() {
-      const state = await queryPeerState(tls, peerUrl);
-      if (state === "silent") throw new Error(`${file.name} does not respond at ${peerUrl}`);
-      if (state === "unknown" || state.leader === "0") throw new Error("there is no leader yet");
-      const members = await queryPeerMembers(tls, peerUrl);
+      const [view] = await queryPeerViews(tls, [peerUrl]);
+      if (view === undefined) throw new Error(`${file.name} does not respond at ${peerUrl}`);
+      const { members, state } = view;
+      if (state === undefined || state.leader === "0") throw new Error("there is no leader yet");
       const isAt = ({ id, peerUrls }: ClusterMember, place: "from" | "via" | "to") =>
         moved.get(id.toString(16))?.[place]?.join() === peerUrls.join();
       const isLeft = (member: ClusterMember) => isAt(member, "from") || isAt(member, "via");

@@ -3,9 +3,10 @@
 import { includesUrl, isSameUrlList } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
+import type { MemberReport } from "../observe/member-report.ts";
 import { checkStartable } from "../settings/check-startable.ts";
 import { recordPeerUrls } from "./add-member.ts";
-import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { toJoinPlan } from "./join-file.ts";
 import { addressSettings, findLocalMember, type LocalMember } from "./local-member.ts";

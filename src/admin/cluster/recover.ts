@@ -14,11 +14,21 @@ import { loadMachineId } from "../certs/machine-id.ts";
 import type { ConnectOptions } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { getPeerTls, localPeerUrls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
+import type { MemberReport } from "../observe/member-report.ts";
+import { queryOwnViews } from "../observe/peer-members.ts";
+import {
+  awaitVoteRequests,
+  isAhead,
+  type LogEnd,
+  type Survey,
+  type Survivor,
+  surveyFrom,
+} from "../observe/survivors.ts";
+import { getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { editSettings } from "../settings/machine-config.ts";
 import { addMemberStep } from "./add-member.ts";
-import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
+import { ClusterAccess } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
 import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
@@ -26,7 +36,6 @@ import { rejoinUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts"
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
 import { revokeStep } from "./revoke-machines.ts";
 import type { Step, Task } from "./steps.ts";
-import { awaitVoteRequests, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
 
 /** How long the recovery marker stays valid after the command's wait for the restart has timed out. */
 const markerMarginMs = 5 * 60_000;
@@ -242,12 +251,7 @@ function disarmLost({ access, options }: Pick<Context, "access" | "options">): P
 }
 
 async function isAlone(settings: Settings): Promise<boolean> {
-  const tls = getPeerTls(settings);
-  for (const peerUrl of localPeerUrls(settings)) {
-    const members = await queryPeerMembers(tls, peerUrl).catch(() => []);
-    if (members.length === 1) return true;
-  }
-  return false;
+  return (await queryOwnViews(settings)).some(({ members }) => members.length === 1);
 }
 
 async function writeClusterStep({ access, appliances, options }: Context): Promise<Step> {

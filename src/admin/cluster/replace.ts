@@ -8,10 +8,11 @@ import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
 import { readMachineId } from "../init/secure-cluster.ts";
+import { findLeader, listProblems, type MemberReport } from "../observe/member-report.ts";
 import { findUnitName } from "../service.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
 import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeMember, removeUnstarted } from "./add-member.ts";
-import { type ClusterAccess, findLeader, type MemberReport } from "./cluster-access.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
 import { clearData, hasData, isSetUpAs, rejectOtherMember, startLocalMember } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
 import { revokeStep } from "./revoke-machines.ts";
@@ -89,7 +90,7 @@ async function isReplaced({ access, options, peerUrl }: Context, member: MemberR
   const { name, isLearner, peerUrls, status } = member;
   if (isLearner || !includesUrl(peerUrls, peerUrl) || status === undefined || status.errors.length > 0) return false;
   const responding = (await access.members()).filter((one) => one.status !== undefined);
-  const isHealthy = (await access.findProblems(responding)).length === 0;
+  const isHealthy = listProblems(responding, await access.listAlarms()).length === 0;
   return isHealthy && isSetUpAs(options.settingsFile, { name, peerUrl });
 }
 
@@ -120,7 +121,7 @@ async function checkMemberIsDead(
   if (dead?.status !== undefined) {
     throw failure(`${dead.shown} is alive: it responds at ${dead.endpoint}`);
   }
-  const problems = await access.findProblems(others);
+  const problems = listProblems(others, await access.listAlarms());
   if (problems.length > 0) throw failure(`the other members are not healthy: ${problems.join("; ")}`);
   if (dead === undefined || !(await access.selectAlive([...others, dead])).includes(dead)) return;
   const leader = findLeader(others)!;

@@ -2,9 +2,10 @@
 
 import { formatGoDuration } from "../../platform/base/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
+import { findLeader, type MemberReport } from "../observe/member-report.ts";
 import type { Reporter } from "../reporter.ts";
 import { system } from "../system.ts";
-import { type ClusterAccess, findLeader, type MemberReport, type ProcessInfo } from "./cluster-access.ts";
+import type { ClusterAccess, ProcessInfo } from "./cluster-access.ts";
 import { findLocalMember } from "./local-member.ts";
 import type { LocalOptions, TaskOptions } from "./options.ts";
 import { RestartProgress } from "./restart-progress.ts";

@@ -1,12 +1,14 @@
 // `restore --like`: finds the member that was restored first, and downloads its store. Only its peer port is used, as
 // it serves no clients until it has a quorum.
+
 import { httpGetStream, resolveClientSettings } from "../../client/light/index.ts";
 import { type ClusterMember, etcdVersion, formatHexId } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import type { Account } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { KnownMembers } from "../known-members.ts";
-import { getPeerTls, type PeerState, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
+import { queryPeerViews } from "../observe/peer-members.ts";
+import { getPeerTls, type PeerState } from "../peer-queries.ts";
 import { saveSnapshotFile } from "../snapshot-file.ts";
 
 /** The idle timeout is long because the member reads its whole store before it sends the first byte. */
@@ -38,14 +40,14 @@ export async function findModel(like: string, { settings, known }: Knowledge): P
   const tls = getPeerTls(settings);
   let problem = "does not respond";
   for await (const peerUrl of listPeerUrls(like, { settings, known })) {
-    const state = await queryPeerState(tls, peerUrl);
-    if (state === "silent") continue;
-    const members = await queryPeerMembers(tls, peerUrl).catch(() => []);
+    const [view] = await queryPeerViews(tls, [peerUrl]);
+    if (view === undefined) continue;
+    const { members, state } = view;
     const isNamed = (id: string): boolean => members.some((one) => one.name === like && formatHexId(one.id) === id);
     // Another member may have taken over the address.
-    if (state !== "unknown" && peerUrl !== like && !isNamed(state.member)) continue;
+    if (state !== undefined && peerUrl !== like && !isNamed(state.member)) continue;
     problem = "has no restored data";
-    if (state === "unknown" || state.restored === undefined) continue;
+    if (state?.restored === undefined) continue;
     const own = findOwn(settings, { like, members });
     return { label: like, peerUrl, clusterId: state.clusterId, restored: state.restored, members, own };
   }
@@ -67,7 +69,7 @@ async function* listPeerUrls(like: string, { settings, known }: Knowledge): Asyn
   const first = urlsOf(near.filter(({ name }) => name === like));
   yield* first;
   const tls = getPeerTls(settings);
-  const far = (await Promise.all(urlsOf(near).map((url) => queryPeerMembers(tls, url).catch(() => [])))).flat();
+  const far = (await queryPeerViews(tls, urlsOf(near))).flatMap(({ members }) => members);
   const more = urlsOf(far.filter(({ name }) => name === like)).filter((url) => !first.includes(url));
   if (first.length + more.length > 0) return yield* more;
   const names = [...new Set([...near, ...far].map(({ name }) => name).filter((name) => name !== ""))].join(", ");

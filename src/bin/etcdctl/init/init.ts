@@ -1,7 +1,7 @@
 import { isAbsolute } from "node:path";
 import { filesIn } from "../../../admin/certs/holder-files.ts";
 import { certificateDirectory, readMemberSettings } from "../../../admin/certs/host-settings.ts";
-import { ClusterAccess, type MemberReport } from "../../../admin/cluster/cluster-access.ts";
+import { ClusterAccess } from "../../../admin/cluster/cluster-access.ts";
 import { planFromFile } from "../../../admin/cluster/from-file.ts";
 import { readJoinFile } from "../../../admin/cluster/join-file.ts";
 import type { SetupOptions } from "../../../admin/cluster/options.ts";
@@ -10,6 +10,7 @@ import { planReplacement } from "../../../admin/cluster/replace.ts";
 import { planTlsFromFile } from "../../../admin/cluster/tls-from-file.ts";
 import { parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
+import type { MemberReport } from "../../../admin/observe/member-report.ts";
 import { MachineConfig } from "../../../admin/settings/machine-config.ts";
 import { isThisMachine, parseDialAddress } from "../../../platform/address/index.ts";
 import { badArguments, type CliInvocation, type FlagValues } from "../../../platform/cli/index.ts";

@@ -6,17 +6,17 @@ import type { ClusterMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   getPeerTls,
-  localPeerUrls,
   type PeerState,
   type PeerTls,
-  queryPeerMembers,
+  queryPeer,
   queryPeerState,
   queryUpstreamVersion,
 } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { system } from "../system.ts";
 import { WaitNotes } from "../waiting.ts";
-import { describeMember } from "./cluster-access.ts";
+import { describeMember } from "./member-report.ts";
+import { type PeerView, queryOwnViews } from "./peer-members.ts";
 
 /** The end of a member's log. */
 export interface LogEnd {
@@ -62,22 +62,18 @@ export function surveyFrom(settings: Settings): Promise<Survey> {
 }
 
 async function surveyOnce(settings: Settings): Promise<Survey> {
-  const tls = getPeerTls(settings);
-  for (const peerUrl of localPeerUrls(settings)) {
-    const state = await queryPeerState(tls, peerUrl);
-    if (typeof state === "string") continue;
-    const listed = await queryPeerMembers(tls, peerUrl);
-    const members = await Promise.all(
-      listed.map(async (member): Promise<Survivor> => {
-        const isOwn = member.id.toString(16) === state.member;
-        const found = isOwn ? fromPeerState(state) : await probeMember(member, tls);
-        return { ...member, ...describeMember(member), ...found };
-      }),
-    );
-    const own = members.find(({ id }) => id.toString(16) === state.member);
-    if (own !== undefined) return { own: { ...own, has: toLogEnd(state) }, state, members, peerUrl };
-  }
-  throw new Error("start it if it is not running");
+  const view = (await queryOwnViews(settings)).find(({ state }) => state !== undefined);
+  if (view?.state === undefined) throw new Error("start it if it is not running");
+  const { peerUrl, state } = view;
+  const members = await Promise.all(
+    view.members.map(async (member): Promise<Survivor> => {
+      const isOwn = member.id.toString(16) === state.member;
+      const found = isOwn ? fromPeerState(state) : await probeMember(member, view, getPeerTls(settings));
+      return { ...member, ...describeMember(member), ...found };
+    }),
+  );
+  const own = members.find(({ id }) => id.toString(16) === state.member)!;
+  return { own: { ...own, has: toLogEnd(state) }, state, members, peerUrl };
 }
 
 function toLogEnd({ lastIndex, lastTerm }: Pick<PeerState, "lastIndex" | "lastTerm">): LogEnd {
@@ -90,15 +86,17 @@ function fromPeerState(state: PeerState): ProbeOutcome {
   return { has: toLogEnd(state), upstreamVersion: undefined };
 }
 
-async function probeMember({ id, peerUrls }: ClusterMember, tls: PeerTls): Promise<ProbeOutcome> {
+/** Another member, or another cluster, may have taken over the address. */
+async function probeMember({ id, peerUrls }: ClusterMember, own: PeerView, tls: PeerTls): Promise<ProbeOutcome> {
+  const isOfCluster = ({ clusterId }: Pick<PeerView, "clusterId">) => (clusterId ?? own.clusterId) === own.clusterId;
   let found: ProbeOutcome = { has: "lost", upstreamVersion: undefined };
   for (const peerUrl of peerUrls) {
     const state = await queryPeerState(tls, peerUrl);
     if (state === "silent") continue;
-    if (state === "unknown") {
+    if (state !== "unknown") {
+      if (state.member === id.toString(16) && isOfCluster(state)) return fromPeerState(state);
+    } else if (isOfCluster(await queryPeer(tls, peerUrl, "/members"))) {
       found = { has: "unreported", upstreamVersion: await queryUpstreamVersion(tls, peerUrl) };
-    } else if (state.member === id.toString(16)) {
-      return fromPeerState(state);
     }
   }
   return found;
