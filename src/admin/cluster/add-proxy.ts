@@ -17,6 +17,7 @@ import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { checkPort } from "../init/validate.ts";
 import type { MemberReport } from "../observe/member-report.ts";
+import { revokeMachinesStep } from "./actions/revoke.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { type ProxyJoinFile, readJoinFile, writeJoinFile } from "./join-file.ts";
 import { type ListedProxy, listProxies } from "./list-proxies.ts";
@@ -24,7 +25,6 @@ import { findLocalMember } from "./local-member.ts";
 import { checkMachines, issueForMachines, type Machine } from "./machine-certificates.ts";
 import { joinInstructions, pathOf } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { revokeStep } from "./remove.ts";
 import type { Task } from "./steps.ts";
 import { isMovingToTls } from "./tls-settings.ts";
 
@@ -94,7 +94,7 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
     notes,
     details,
     steps: [
-      ...(outdated.length === 0 ? [] : [revokeStep(options, outdated)]),
+      ...(outdated.length === 0 ? [] : [revokeMachinesStep({ ids: outdated.map(({ id }) => id) }, { options })]),
       {
         text: `write ${listPaths(added)}${isSecure ? ", with the certificates" : ""}`,
         async run(reporter) {

@@ -27,6 +27,7 @@ import {
 import { getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { editSettings } from "../settings/machine-config.ts";
+import { revokeStep } from "./actions/revoke.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
@@ -34,7 +35,6 @@ import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { rejoinUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
-import { revokeStep } from "./revoke-machines.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** How long the recovery marker stays valid after the command's wait for the restart has timed out. */

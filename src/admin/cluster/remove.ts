@@ -1,24 +1,13 @@
-// etcdctl cluster remove: takes members and proxies out of a cluster, and revokes their certificates. The plan follows
-// from the member list and the CA alone, so a repeated command completes an interrupted one.
+// etcdctl cluster remove: takes members and proxies out of a cluster, and revokes their certificates.
 
-import { CaFile } from "../certs/ca-file.ts";
-import { listMachines, type Machine, queryUsage } from "../certs/machines.ts";
-import { CertManager } from "../certs/manager.ts";
-import { type CertPaths, locateCa } from "../certs/paths.ts";
-import { recordChange } from "../durable-changes.ts";
+import type { Machine } from "../certs/machines.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { findLeader, type MemberReport } from "../observe/member-report.ts";
-import { removeMember } from "./add-member.ts";
-import type { ClusterAccess } from "./cluster-access.ts";
-import { listProxies } from "./list-proxies.ts";
-import { findLocalMember } from "./local-member.ts";
-import type { TaskOptions } from "./options.ts";
-import type { Step, Task } from "./steps.ts";
+import { known } from "../observe/fact.ts";
+import type { MemberReport } from "../observe/member-report.ts";
+import type { Observation } from "./observe-cluster.ts";
+import type { Plan, PlannedStep } from "./plan.ts";
 
-/** The timeout is short because the members that stay should already be healthy. */
-const healthCheckMs = 15_000;
-
-interface RemoveOptions extends CertPaths, Pick<TaskOptions, "now"> {
+export interface RemoveOptions {
   readonly names: readonly string[];
   /** Whether `names` are those to keep. */
   readonly isInverted: boolean;
@@ -28,18 +17,15 @@ interface RemoveOptions extends CertPaths, Pick<TaskOptions, "now"> {
 }
 
 /** @throws {AdminError} */
-export async function planRemoval(access: ClusterAccess, options: RemoveOptions): Promise<Task> {
+export function planRemoval(seen: Observation, options: RemoveOptions): Plan {
   const { isDeadOnly, isInverted, names } = options;
-  const members = await access.members();
-  const own = await findLocalMember(options.settingsFile, members);
-  const place = await locateCa(options);
-  const ca = await new CaFile(place).read();
-  if (ca !== undefined && own === undefined && place.isShared) {
+  const [members, own, ca, listed] = [known(seen.members), known(seen.own), known(seen.ca), known(seen.proxies)];
+  if (ca?.isShared && own === undefined) {
     throw new AdminError("this machine has a CA, but no member of this cluster: run this on the machine of a member");
   }
-  const listed = (await listProxies(members, options)).proxies;
   const proxies = listed.filter(({ isConnected }) => isConnected);
-  const alive = await access.selectAlive(members).catch((error) => (isDeadOnly ? Promise.reject(error) : members));
+  // Without a leader's word, any member may be alive.
+  const alive = isDeadOnly || seen.alive.isKnown ? known(seen.alive) : members;
   const spared = [...(isDeadOnly ? [...alive, ...proxies] : []), ...(options.keepsProxies ? listed : [])];
   // Members forget their proxies at a restart, so one without any contact may be running.
   const running = [...alive, ...listed.filter(({ isConnected, lastContact }) => isConnected || lastContact === null)];
@@ -47,8 +33,7 @@ export async function planRemoval(access: ClusterAccess, options: RemoveOptions)
     names.includes(name) !== isInverted && !spared.some((one) => one.name === name);
   // Dead members are removed first, which shrinks the quorum without losing a live vote.
   const leaving = members.filter(isChosen).sort((a, b) => Number(isUp(a)) - Number(isUp(b)));
-  const known = ca === undefined ? [] : listMachines(ca, await queryUsage(ca, own?.settings));
-  const machines = known
+  const machines = (ca?.machines ?? [])
     .filter((machine) => machine.kind !== "client" && machine.state !== "revoked" && isChosen(machine))
     // A member that stays may use a certificate with another name.
     .filter(({ name, state }) => state !== "current" || leaving.some((member) => member.name === name));
@@ -66,8 +51,8 @@ export async function planRemoval(access: ClusterAccess, options: RemoveOptions)
     title: removed.length > 0 ? `Remove ${removed.join(", ")} from the cluster` : nothing,
     notes: [...describeLeftovers(present, machines), ...(leaving.length > 0 ? describeTolerance(staying) : [])],
     steps: [
-      ...leaving.map((member) => removeStep(access, member)),
-      ...(machines.length === 0 ? [] : [revokeStep(options, machines)]),
+      ...leaving.map(toRemoval),
+      ...(machines.length === 0 ? [] : [{ kind: "revoke-machines", ids: machines.map(({ id }) => id) } as const]),
     ],
     details: { removed, running: removed.filter((name) => running.some((one) => one.name === name)) },
   };
@@ -99,36 +84,12 @@ function describeTolerance(staying: readonly MemberReport[]): string[] {
   return voters > 2 ? [] : ["with fewer than three voting members, the failure of one stops the cluster"];
 }
 
-function removeStep(access: ClusterAccess, member: MemberReport): Step {
+function toRemoval(member: MemberReport): PlannedStep {
+  const text = `remove the ${isUp(member) ? "" : "dead "}member ${member.shown}`;
   return {
-    text: `remove the ${isUp(member) ? "" : "dead "}member ${member.shown}`,
-    async run() {
-      if (isUp(member) && !member.isLearner) {
-        // A member may have failed, or leadership may have moved, while the operator read the plan.
-        const members = await access.waitUntilHealthy(healthCheckMs, ({ isLearner }) => isLearner);
-        if (findLeader(members)?.id === member.id) await access.transferLeadership(member, members);
-      }
-      await removeMember(access, member);
-      return undefined;
-    },
-  };
-}
-
-export function revokeStep(options: CertPaths & Pick<RemoveOptions, "now">, machines: readonly Machine[]): Step {
-  const ids = machines.map(({ id }) => id);
-  return {
-    text: `revoke the certificates of ${ids.join(", ")}`,
-    async run(reporter) {
-      const manager = await CertManager.open({ ...options, now: options.now(), reporter, mayCreate: false });
-      try {
-        await manager.revoke({ operands: ids, lost: false, force: true });
-        recordChange("the certificates are revoked");
-        await manager.share();
-        for (const command of manager.pendingCopies()) reporter.info(`now run: ${command}`);
-      } finally {
-        manager.close();
-      }
-      return undefined;
-    },
+    kind: "remove-member",
+    text,
+    member,
+    requires: isUp(member) && !member.isLearner ? "healthy-voters" : "nothing",
   };
 }

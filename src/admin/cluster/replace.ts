@@ -11,11 +11,11 @@ import { readMachineId } from "../init/secure-cluster.ts";
 import { findLeader, listProblems, type MemberReport } from "../observe/member-report.ts";
 import { findUnitName } from "../service.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
+import { revokeStep } from "./actions/revoke.ts";
 import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeMember, removeUnstarted } from "./add-member.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { clearData, hasData, isSetUpAs, rejectOtherMember, startLocalMember } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
-import { revokeStep } from "./revoke-machines.ts";
 import { planRewrite, type Rewrite } from "./rewrite-settings.ts";
 import type { Step, Task } from "./steps.ts";
 

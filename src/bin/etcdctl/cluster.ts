@@ -3,13 +3,13 @@
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
+import { prepareRemoval } from "../../admin/cluster/commands.ts";
 import { planTlsMove } from "../../admin/cluster/enable-tls.ts";
 import { planGrow } from "../../admin/cluster/grow.ts";
 import { planMove } from "../../admin/cluster/move.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
 import type { JoinFileOptions } from "../../admin/cluster/options.ts";
 import { planRecovery } from "../../admin/cluster/recover.ts";
-import { planRemoval } from "../../admin/cluster/remove.ts";
 import { planRestart } from "../../admin/cluster/restart.ts";
 import { planRestartIfChanged } from "../../admin/cluster/restart-if-changed.ts";
 import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
@@ -83,8 +83,11 @@ export async function remove(invocation: CliInvocation): Promise<void> {
   const names = args.flatMap((operand) => operand.split(",")).map((name) => name.trim());
   if (names.length === 0 || names.includes("")) throw badArguments("cluster remove command needs names: m3,web1");
   const access = await openAccess(invocation);
-  const task = await planRemoval(access, {
+  const task = await prepareRemoval(access, {
     ...readCertPaths(flags),
+    // The command has no --wait, as its steps have timeouts of their own.
+    waitMs: 0,
+    env: io.env,
     now: () => io.date(),
     names,
     isInverted: flags.bool("all-except"),

@@ -1,18 +1,45 @@
-// Revokes the certificates of machines that a cluster has lost.
+// Revokes the certificates of machines that have left a cluster.
 
-import { awaitShared } from "../certs/await-shared.ts";
-import { Ca } from "../certs/ca.ts";
-import { readMemberSettings } from "../certs/host-settings.ts";
-import { listMachines, unknownUsage } from "../certs/machines.ts";
-import { describeKeyRisk } from "../certs/manager.ts";
-import { hasCaIn, locateCa } from "../certs/paths.ts";
-import { recordChange } from "../durable-changes.ts";
-import { pollUntil } from "../poll.ts";
-import type { LocalOptions } from "./options.ts";
-import type { Step } from "./steps.ts";
+import { awaitShared } from "../../certs/await-shared.ts";
+import { Ca } from "../../certs/ca.ts";
+import { readMemberSettings } from "../../certs/host-settings.ts";
+import { listMachines, unknownUsage } from "../../certs/machines.ts";
+import { CertManager, describeKeyRisk } from "../../certs/manager.ts";
+import { type CertPaths, hasCaIn, locateCa } from "../../certs/paths.ts";
+import { recordChange } from "../../durable-changes.ts";
+import { pollUntil } from "../../poll.ts";
+import type { LocalOptions } from "../options.ts";
+import type { Step } from "../steps.ts";
 
 /** A running member gets the CA within seconds. */
 const caTimeoutMs = 30_000;
+
+export interface RevokeMachines {
+  readonly kind: "revoke-machines";
+  /** See `Machine.id`. */
+  readonly ids: readonly string[];
+}
+
+export function revokeMachinesStep(
+  { ids }: Pick<RevokeMachines, "ids">,
+  { options }: { readonly options: CertPaths & Pick<LocalOptions, "now"> },
+): Step {
+  return {
+    text: `revoke the certificates of ${ids.join(", ")}`,
+    async run(reporter) {
+      const manager = await CertManager.open({ ...options, now: options.now(), reporter, mayCreate: false });
+      try {
+        await manager.revoke({ operands: ids, lost: false, force: true });
+        recordChange("the certificates are revoked");
+        await manager.share();
+        for (const command of manager.pendingCopies()) reporter.info(`now run: ${command}`);
+      } finally {
+        manager.close();
+      }
+      return undefined;
+    },
+  };
+}
 
 interface Revocation {
   readonly names: readonly string[];

@@ -1,0 +1,30 @@
+// A guided command observes the cluster, plans with a pure function, and leaves the steps to `prepareTask` and
+// `runTask`. A plan follows from the observation alone, so a repeated command completes an interrupted one.
+
+import type { RemoveMember } from "./actions/remove-member.ts";
+import type { RevokeMachines } from "./actions/revoke.ts";
+
+/** What to do, as data. The action of the same name says how. */
+export type PlannedStep = RemoveMember | RevokeMachines;
+
+/** See `Task` for the fields that both have. */
+export interface Plan {
+  readonly title: string;
+  readonly notes: readonly string[];
+  readonly steps: readonly PlannedStep[];
+  readonly details?: object;
+  /**
+   * The file for what the cluster cannot tell a repeated command. Its text, if given, is written before the first
+   * effect. The file is removed after the last step.
+   */
+  readonly progress?: { readonly path: string; readonly text?: string | undefined };
+}
+
+/** @param state - Completes "Nothing to do: ". */
+export function nothingToDo(state: string, ...notes: string[]): Plan {
+  return { title: state, notes, steps: [] };
+}
+
+export function formatNames(all: readonly { readonly name: string }[]): string {
+  return all.map(({ name }) => name).join(", ");
+}

@@ -1,0 +1,51 @@
+// Turns the steps of a plan into their actions. This reads and checks the files that they are going to change, so a
+// command that cannot succeed fails before its first effect.
+
+import { mkdir, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { replaceFile } from "../../platform/host/index.ts";
+import { recordChange } from "../durable-changes.ts";
+import type { Context } from "./actions/context.ts";
+import { removeMemberStep } from "./actions/remove-member.ts";
+import { revokeMachinesStep } from "./actions/revoke.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
+import type { LocalOptions } from "./options.ts";
+import type { Plan, PlannedStep } from "./plan.ts";
+import { createRestarter, type RestarterOptions } from "./restarter.ts";
+import type { Step, Task } from "./steps.ts";
+
+type Action<Planned> = (planned: Planned, context: Context) => Step | Promise<Step>;
+
+const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Planned> } = {
+  "remove-member": removeMemberStep,
+  "revoke-machines": revokeMachinesStep,
+};
+
+/** Changes nothing. @throws {AdminError} */
+export async function prepareTask(
+  { progress, ...plan }: Plan,
+  access: ClusterAccess,
+  options: LocalOptions & Partial<RestarterOptions>,
+): Promise<Task> {
+  const context = { access, options, restarter: await createRestarter({ restartCommand: "", ...options }) };
+  const steps: Step[] = [];
+  for (const planned of plan.steps) steps.push(await (actions[planned.kind] as Action<PlannedStep>)(planned, context));
+  const [first] = steps;
+  if (first !== undefined && progress?.text !== undefined) {
+    const { path, text } = progress;
+    steps[0] = { ...first, run: (reporter) => saveProgress(path, text).then(() => first.run(reporter)) };
+  }
+  return {
+    ...plan,
+    steps,
+    async cleanUp() {
+      if (progress !== undefined) await rm(progress.path, { force: true });
+    },
+  };
+}
+
+async function saveProgress(path: string, text: string): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await replaceFile(path, text, { mode: 0o600 });
+  recordChange(`${path} is written`);
+}
