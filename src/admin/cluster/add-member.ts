@@ -123,18 +123,6 @@ export function addMemberStep(
   };
 }
 
-/** The first half of `addMemberStep`, for a command that does not wait for the machine. */
-export function addLearnerStep(access: ClusterAccess, { name, address, peerUrl, advice }: NewMember): Step {
-  return {
-    text: `add ${name} (${address}) as a learner`,
-    async run(reporter) {
-      await addLearner(access, peerUrl);
-      for (const line of advice) reporter.info(line);
-      return "then run this command without --no-wait, to promote it";
-    },
-  };
-}
-
 /** Removes a learner that never started. One that has started is harmless and is kept for the next run. */
 export async function removeUnstarted(
   access: ClusterAccess,

@@ -1,13 +1,49 @@
 // The guided commands, each with the evidence that it requires. All functions change nothing, and throw `AdminError`.
 
+import { pathExists } from "../../platform/host/index.ts";
+import { observe } from "../observe/fact.ts";
+import type { MemberReport } from "../observe/member-report.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
+import { type GrowOptions, isAwaited, planGrow, selectMissing } from "./grow.ts";
+import { pathOf } from "./machine-files.ts";
 import { observeCluster } from "./observe-cluster.ts";
 import type { LocalOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
 import { planRemoval, type RemoveOptions } from "./remove.ts";
+import type { RestarterOptions } from "./restarter.ts";
+import { findSourceAddress } from "./source-address.ts";
 import type { Task } from "./steps.ts";
+
+/** The timeout for what should already hold when a command begins. */
+const initialCheckMs = 15_000;
+
+type Options<Own> = Own & LocalOptions & RestarterOptions;
 
 export async function prepareRemoval(access: ClusterAccess, options: RemoveOptions & LocalOptions): Promise<Task> {
   const seen = await observeCluster(access, options, { members: "quorum", facts: ["own", "alive", "ca", "proxies"] });
   return prepareTask(planRemoval(seen, options), access, options);
+}
+
+/** @param options.address - The new address of a member that listens only on loopback; empty to detect it. */
+export async function prepareGrow(
+  access: ClusterAccess,
+  options: Options<GrowOptions & { readonly address: string }>,
+): Promise<Task> {
+  const { address, hosts } = options;
+  // A cluster that has grown need not be healthy.
+  let seen = await observeCluster(access, options, { members: "any" });
+  if (!seen.members.isKnown || selectMissing(seen.members.value, options).length > 0) {
+    const members = { healthyWithinMs: initialCheckMs, except: (member: MemberReport) => isAwaited(member, hosts) };
+    seen = await observeCluster(access, options, { members, facts: ["own"] });
+  }
+  const ownAddress = await observe(
+    async () => address || findSourceAddress(hosts[0]!.address),
+    () => (address ? "--address" : "the routing table"),
+  );
+  const listWritten = async (): Promise<string[]> => {
+    const exist = await Promise.all(hosts.map((host) => pathExists(pathOf(options, host))));
+    return hosts.filter((_, at) => exist[at]).map(({ name }) => name);
+  };
+  const written = await observe(listWritten, () => options.outDirectory);
+  return prepareTask(planGrow({ ...seen, ownAddress, written }, options), access, options);
 }

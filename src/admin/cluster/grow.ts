@@ -1,97 +1,98 @@
 // etcdctl cluster grow: adds machines to a running cluster, with one file for each of them.
 
-import { createSocket } from "node:dgram";
-import { isIP } from "node:net";
-import { includesUrl, lookupOneAddress, urlHost } from "../../platform/address/index.ts";
-import { pathExists } from "../../platform/host/index.ts";
+import { includesUrl, urlHost } from "../../platform/address/index.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
+import { type Fact, known } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
-import { addLearnerStep, addMemberStep, recordPeerUrls } from "./add-member.ts";
-import type { ClusterAccess } from "./cluster-access.ts";
-import { editAddresses } from "./edit-addresses.ts";
+import type { ConfValues } from "../settings/edit-conf.ts";
 import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
-import { addressSettings, findLocalMember, type LocalMember, parsePort } from "./local-member.ts";
-import { filesStep, pathOf, toNewMember } from "./machine-files.ts";
+import { addressSettings, type LocalMember, parsePort } from "./local-member.ts";
+import { toNewMember } from "./machine-files.ts";
+import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { createRestarter, type RestarterOptions } from "./restarter.ts";
-import type { Step, Task } from "./steps.ts";
+import { formatNames, nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
 import { rejectDuringTlsMove } from "./tls-settings.ts";
 
-const initialCheckMs = 15_000;
 const loopbackHosts: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);
 
-interface GrowOptions extends JoinFileOptions, RestarterOptions {
+export interface GrowOptions extends Pick<JoinFileOptions, "settingsFile" | "outDirectory"> {
   /** The machines to add. */
   readonly hosts: readonly Host[];
   /** The ports and the data directory of the new members. */
   readonly ports: Ports;
   readonly dataDir: string;
-  /** The new address of this machine's member if it listens only on loopback; empty to detect it. */
-  readonly address: string;
   /** If false, the command only adds a learner, and a later run promotes it. */
   readonly waits: boolean;
 }
 
-/** @throws {AdminError} */
-export async function planGrow(access: ClusterAccess, options: GrowOptions): Promise<Task> {
-  const { hosts, waits } = options;
-  const present = await access.members(false).catch(() => []);
-  const isVoter = ({ name, address }: Host) => {
-    const urls = [true, false].map((isSecure) => urlAt(address, options.ports.peer, isSecure));
-    return present.some(
-      (one) => one.name === name && !one.isLearner && one.peerUrls.some((url) => includesUrl(urls, url)),
-    );
-  };
-  const missing = hosts.filter((host) => !isVoter(host));
-  const details = { added: missing.map(({ name }) => name) };
-  if (missing.length === 0)
-    return { title: `the voting members include ${names(hosts)}`, notes: [], steps: [], details };
-  if (!waits && missing.length > 1) throw invalidArgument("--no-wait adds one machine at a time");
-  return { ...(await planAdditions(access, { ...options, hosts: missing })), details };
+export interface GrowObservation extends Observation {
+  /** The address at which the new machines reach this one. It is needed if its member listens only on loopback. */
+  readonly ownAddress: Fact<string>;
+  /** The names of the machines whose join files exist. */
+  readonly written: Fact<readonly string[]>;
 }
 
-async function planAdditions(access: ClusterAccess, options: GrowOptions): Promise<Task> {
-  const { hosts, waits } = options;
-  // An interrupted run may have added a machine that is not set up yet.
-  const isAwaited = ({ clientUrls, host, isLearner }: MemberReport) =>
-    isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
-  const listed = await access.waitUntilHealthy(initialCheckMs, isAwaited);
-  const members = listed.filter((member) => !isAwaited(member));
-  const own = await findLocalMember(options.settingsFile, members);
+/** The machines that are not voters yet. @throws {AdminError} */
+export function selectMissing(members: readonly MemberReport[], { hosts, ports, waits }: GrowOptions): Host[] {
+  const missing = hosts.filter(({ name, address }) => {
+    const urls = [true, false].map((isSecure) => urlAt(address, ports.peer, isSecure));
+    return !members.some(
+      (one) => one.name === name && !one.isLearner && one.peerUrls.some((url) => includesUrl(urls, url)),
+    );
+  });
+  if (!waits && missing.length > 1) throw invalidArgument("--no-wait adds one machine at a time");
+  return missing;
+}
+
+/** Whether an interrupted run has added this member, whose machine is not set up yet. */
+export function isAwaited({ clientUrls, host, isLearner }: MemberReport, hosts: readonly Host[]): boolean {
+  return isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
+}
+
+/** @throws {AdminError} */
+export function planGrow(seen: GrowObservation, options: GrowOptions): Plan {
+  const hosts = selectMissing(known(seen.members), options);
+  const plan =
+    hosts.length === 0
+      ? nothingToDo(`the voting members include ${formatNames(options.hosts)}`)
+      : planAdditions(seen, { ...options, hosts });
+  return { ...plan, details: { added: hosts.map(({ name }) => name) } };
+}
+
+function planAdditions(seen: GrowObservation, options: GrowOptions): Plan {
+  const { hosts, outDirectory, settingsFile, waits } = options;
+  const [listed, own] = [known(seen.members), known(seen.own)];
+  const members = listed.filter((member) => !isAwaited(member, hosts));
   rejectDuringTlsMove(own);
-  const grown = await plannedCluster(options, { members, own });
+  const grown = plannedCluster(options, { members, own, address: seen.ownAddress });
   const { files } = grown;
   const findListed = (file: JoinFile) => listed.find(({ peerUrls }) => includesUrl(peerUrls, formatPeerUrl(file)));
   // A running learner has already used its join file. A new file would issue a certificate that no machine uses.
   const unused = files.filter((file) => findListed(file)?.status === undefined);
-  const hasFile = unused.length === 0 || (await pathExists(pathOf(options, unused[0]!)));
-  if (!waits && findListed(files[0]!) !== undefined && hasFile) {
-    return { title: `${names(hosts)} is a learner`, notes: ["omit --no-wait to promote it"], steps: [] };
+  if (!waits && findListed(files[0]!) !== undefined && unused.every(({ name }) => known(seen.written).includes(name))) {
+    return nothingToDo(`${formatNames(hosts)} is a learner`, "omit --no-wait to promote it");
   }
+  const steps: PlannedStep[] = [];
+  const opening = own && { member: own.member, joining: files.map(({ name }) => name) };
+  if (opening)
+    steps.push({ kind: "write-member-list", ...opening, settings: ownSettings(grown, opening.member, settingsFile) });
+  if (unused.length > 0)
+    steps.push({ kind: "write-join-files", files: unused, outDirectory, hasOwn: own !== undefined });
+  if (opening && grown.ownAddress !== undefined) {
+    const { isSecure, ownAddress: address } = grown;
+    const move = ([former]: readonly string[]): string => urlAt(address, parsePort(former!), isSecure);
+    const urls = { peerUrl: move(opening.member.peerUrls), clientUrl: move(opening.member.clientUrls) };
+    steps.push({ kind: "listen-on-address", ...opening, address, ...urls });
+  }
+  for (const file of files) steps.push({ kind: waits ? "add-member" : "add-learner", ...toNewMember(options, file) });
   return {
-    title: `Grow the cluster of ${names(members)} by ${names(hosts)}`,
+    title: `Grow the cluster of ${formatNames(members)} by ${formatNames(hosts)}`,
     notes: growNotes(grown),
-    steps: [
-      ...(own === undefined ? [] : [await ownSettingsStep(options, access, { grown, own })]),
-      ...(unused.length === 0 ? [] : [await filesStep(options, unused, own !== undefined)]),
-      ...(own !== undefined && grown.ownAddress !== undefined
-        ? [await reachableStep(options, access, { grown, own })]
-        : []),
-      ...files.map((file) =>
-        (waits ? addMemberStep : addLearnerStep)(access, toNewMember(options, file), options.waitMs),
-      ),
-    ],
+    steps,
   };
-}
-
-const names = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name).join(", ");
-
-interface LocalGrowth {
-  readonly grown: GrowthPlan;
-  readonly own: LocalMember;
 }
 
 interface GrowthPlan {
@@ -105,10 +106,10 @@ interface GrowthPlan {
   readonly initialCluster: string;
 }
 
-async function plannedCluster(
-  { address: givenAddress, dataDir, hosts, ports }: GrowOptions,
-  { members, own }: Pick<GrowthPlan, "members" | "own">,
-): Promise<GrowthPlan> {
+function plannedCluster(
+  { dataDir, hosts, ports }: GrowOptions,
+  { members, own, address: reachable }: Pick<GrowthPlan, "members" | "own"> & { readonly address: Fact<string> },
+): GrowthPlan {
   const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
   checkPorts(ports);
   const hidden = members.find(({ peerUrls }) => loopbackHosts.has(urlHost(peerUrls[0]!)) && !areAllLocal(hosts));
@@ -116,7 +117,7 @@ async function plannedCluster(
     const text = `${hidden.name} has the peer address ${hidden.peerUrls[0]}, which other machines cannot reach`;
     throw new AdminError(`${text}: run this command on its machine`);
   }
-  const ownAddress = hidden && (givenAddress || (await sourceAddress(hosts[0]!.address)));
+  const ownAddress = hidden && known(reachable);
   const urlsOf = (member: MemberReport) =>
     member === hidden ? [urlAt(ownAddress!, parsePort(member.peerUrls[0]!), isSecure)] : member.peerUrls;
   const peerUrls = members.flatMap(urlsOf);
@@ -156,27 +157,6 @@ function checkNameIsFree({ name, address }: JoinFile, members: readonly MemberRe
   throw new AdminError(`${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
 }
 
-/** The local address that this machine uses to reach `host`. No packet is sent. */
-async function sourceAddress(host: string): Promise<string> {
-  // A name may have only IPv6 addresses. If it has none at all, `connect` reports that.
-  const target = await lookupOneAddress(host).catch(() => host);
-  return new Promise((resolve, reject) => {
-    const socket = createSocket(isIP(target) === 6 ? "udp6" : "udp4");
-    const fail = ({ message }: Error) => {
-      socket.close();
-      const text = `cannot find the address of this machine for ${host}: ${message}`;
-      reject(invalidArgument(`${text}; specify it with --address`));
-    };
-    socket.once("error", fail);
-    socket.once("connect", () => {
-      const { address } = socket.address();
-      socket.close();
-      resolve(address);
-    });
-    socket.connect(1, target);
-  });
-}
-
 function growNotes({ initialCluster, members, own, ownAddress }: GrowthPlan): string[] {
   const others = members.filter(({ name }) => name !== own?.member.name);
   const settings = `ETCD_INITIAL_CLUSTER=${initialCluster} ETCD_INITIAL_CLUSTER_STATE=existing`;
@@ -186,46 +166,15 @@ function growNotes({ initialCluster, members, own, ownAddress }: GrowthPlan): st
     ...(ownAddress === undefined ? [] : ["writes are blocked while this machine's member restarts"]),
     ...(others.length === 0
       ? []
-      : [`set in the settings of ${names(others)}, in case one loses its data: ${settings}`]),
+      : [`set in the settings of ${formatNames(others)}, in case one loses its data: ${settings}`]),
   ];
-}
-
-/**
- * Writes the new member list to the local member's settings, so that it does not bootstrap a new cluster after
- * losing its data.
- */
-async function ownSettingsStep(
-  { settingsFile: file }: GrowOptions,
-  access: ClusterAccess,
-  { grown, own: { member } }: LocalGrowth,
-): Promise<Step> {
-  const { config, listeners } = await editAddresses(file, ownSettings(grown, member, file));
-  return {
-    text: `write the new member list to ${config.path}, the settings of ${member.name}${listeners}`,
-    async run() {
-      await config.write();
-      return undefined;
-    },
-    async undo() {
-      return (await hasGrown(access, grown)) ? undefined : config.revert();
-    },
-  };
-}
-
-/**
- * Whether a new member has joined. If so, address changes must not be rolled back: the members need them to reach each
- * other.
- */
-async function hasGrown(access: ClusterAccess, { files }: GrowthPlan): Promise<boolean> {
-  const members = await access.members();
-  return members.some(({ name }) => files.some((file) => file.name === name));
 }
 
 function ownSettings(
   { initialCluster, isSecure, ownAddress }: GrowthPlan,
   { clientUrls, name, peerUrls }: MemberReport,
   file: string,
-): ReadonlyMap<string, string> {
+): ConfValues {
   const changed = new Map([
     ["ETCD_INITIAL_CLUSTER", initialCluster],
     ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
@@ -235,33 +184,4 @@ function ownSettings(
   const certificates = isSecure ? certificateDirectory(file) : undefined;
   const place = { name, address: ownAddress, dataDir: "", ports, certificates };
   return addressSettings({ kind: "join", ...place, learner: false, add: false }, initialCluster);
-}
-
-/** Restarts a member that listened on localhost on a reachable address, and updates its peer URL in the cluster. */
-async function reachableStep(
-  options: GrowOptions,
-  access: ClusterAccess,
-  { grown, own: { member } }: LocalGrowth,
-): Promise<Step> {
-  const { isSecure, ownAddress } = grown;
-  const restarter = await createRestarter(options);
-  const [peerUrl, clientUrl] = [member.peerUrls[0]!, member.clientUrls[0]!].map((former) =>
-    urlAt(ownAddress!, parsePort(former), isSecure),
-  ) as [string, string];
-  return {
-    text: `restart ${member.name} to listen on ${ownAddress}`,
-    stops: restarter.findUnit(member),
-    async run(reporter) {
-      await restarter.restart(member, reporter);
-      await access.waitForEndpoint(clientUrl, member, options.waitMs);
-      await recordPeerUrls(access, member, [peerUrl]);
-      return `its peer URL is ${peerUrl}`;
-    },
-    /** The previous settings are restored after this, and take effect at the member's next start. */
-    async undo() {
-      if (await hasGrown(access, grown)) return;
-      await recordPeerUrls(access, member, member.peerUrls);
-      return `${member.name} is a member at ${member.peerUrls.join(", ")} again`;
-    },
-  };
 }

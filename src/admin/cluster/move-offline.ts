@@ -26,11 +26,12 @@ import { type PeerView, queryOwnViews, queryPeerViews } from "../observe/peer-me
 import { getPeerTls, type PeerTls } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { findUnitName } from "../service.ts";
+import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, startLocalMember } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
-import { filesStep, joinInstructions } from "./machine-files.ts";
+import { joinInstructions } from "./machine-files.ts";
 import { buildMoves, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
 import type { Step, Task } from "./steps.ts";
@@ -66,7 +67,9 @@ export async function planOfflineMove(options: OfflineMoveOptions): Promise<Task
     title: `Bring ${settings.name} back at ${own.address}`,
     notes: stayingNotes(members, hosts),
     steps: [
-      ...(others.length === 0 ? [] : [await filesStep(options, others, false)]),
+      ...(others.length === 0
+        ? []
+        : [await writeJoinFilesStep({ ...options, files: others, hasOwn: false }, { options })]),
       ...(await offlineMoveSteps(options, own, remoteInstructions(options, others))),
     ],
   };

@@ -5,13 +5,14 @@ import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { checkStartable } from "../settings/check-startable.ts";
+import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import { recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { toJoinPlan } from "./join-file.ts";
 import { addressSettings, findLocalMember, type LocalMember } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
-import { filesStep, joinInstructions } from "./machine-files.ts";
+import { joinInstructions } from "./machine-files.ts";
 import { buildMoves, type Move, orderMoves } from "./move-order.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { createRestarter, type Restarter, type RestarterOptions } from "./restarter.ts";
@@ -55,7 +56,9 @@ export async function planMove(access: ClusterAccess, options: MoveOptions): Pro
     title: `Move ${files.length} of ${members.length} members to new addresses, one at a time`,
     notes: ["each machine must already have its new address"],
     steps: [
-      ...(others.length === 0 ? [] : [await filesStep(options, others, false)]),
+      ...(others.length === 0
+        ? []
+        : [await writeJoinFilesStep({ ...options, files: others, hasOwn: false }, { options })]),
       ...(await Promise.all(moves.map((move) => moveStep(context, move)))),
     ],
   };

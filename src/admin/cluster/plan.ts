@@ -1,11 +1,21 @@
 // A guided command observes the cluster, plans with a pure function, and leaves the steps to `prepareTask` and
 // `runTask`. A plan follows from the observation alone, so a repeated command completes an interrupted one.
 
+import type { AddLearner, AddMember } from "./actions/add-member.ts";
+import type { ListenOnAddress, WriteMemberList } from "./actions/open-to-members.ts";
 import type { RemoveMember } from "./actions/remove-member.ts";
 import type { RevokeMachines } from "./actions/revoke.ts";
+import type { WriteJoinFiles } from "./actions/write-join-files.ts";
 
 /** What to do, as data. The action of the same name says how. */
-export type PlannedStep = RemoveMember | RevokeMachines;
+export type PlannedStep =
+  | AddMember
+  | AddLearner
+  | WriteMemberList
+  | ListenOnAddress
+  | WriteJoinFiles
+  | RemoveMember
+  | RevokeMachines;
 
 /** See `Task` for the fields that both have. */
 export interface Plan {

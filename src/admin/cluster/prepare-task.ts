@@ -5,9 +5,12 @@ import { mkdir, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { replaceFile } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
+import { addLearnerStep, addMemberStep } from "./actions/add-member.ts";
 import type { Context } from "./actions/context.ts";
+import { listenOnAddressStep, writeMemberListStep } from "./actions/open-to-members.ts";
 import { removeMemberStep } from "./actions/remove-member.ts";
 import { revokeMachinesStep } from "./actions/revoke.ts";
+import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import type { LocalOptions } from "./options.ts";
 import type { Plan, PlannedStep } from "./plan.ts";
@@ -17,6 +20,11 @@ import type { Step, Task } from "./steps.ts";
 type Action<Planned> = (planned: Planned, context: Context) => Step | Promise<Step>;
 
 const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Planned> } = {
+  "add-member": addMemberStep,
+  "add-learner": addLearnerStep,
+  "write-member-list": writeMemberListStep,
+  "listen-on-address": listenOnAddressStep,
+  "write-join-files": writeJoinFilesStep,
   "remove-member": removeMemberStep,
   "revoke-machines": revokeMachinesStep,
 };

@@ -28,10 +28,11 @@ import { getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { editSettings } from "../settings/machine-config.ts";
 import { revokeStep } from "./actions/revoke.ts";
+import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
-import { filesStep, toNewMember } from "./machine-files.ts";
+import { toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { rejoinUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
@@ -115,7 +116,9 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
       ...(isBegun ? [] : [await forceNewClusterStep(context)]),
       await writeClusterStep(context),
       ...(machineId === undefined || removed.length === 0 ? [] : [revokeStep(options, { names: removed, machineId })]),
-      ...(others.length === 0 ? [] : [await filesStep(options, others, true)]),
+      ...(others.length === 0
+        ? []
+        : [await writeJoinFilesStep({ ...options, files: others, hasOwn: true }, { options })]),
       ...others.map((one) => addMemberStep(access, toNewMember(options, one), waitMs)),
       ...rejoinUpstreamSteps(access, { members: upstream, present: appliances, timeoutMs: waitMs }),
     ],

@@ -3,9 +3,8 @@
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
-import { prepareRemoval } from "../../admin/cluster/commands.ts";
+import { prepareGrow, prepareRemoval } from "../../admin/cluster/commands.ts";
 import { planTlsMove } from "../../admin/cluster/enable-tls.ts";
-import { planGrow } from "../../admin/cluster/grow.ts";
 import { planMove } from "../../admin/cluster/move.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
 import type { JoinFileOptions } from "../../admin/cluster/options.ts";
@@ -47,7 +46,7 @@ export async function grow(invocation: CliInvocation): Promise<void> {
   if (args.length !== 1) throw badArguments("cluster grow command needs the machines: m2=10.0.0.2,m3=10.0.0.3");
   const hosts = parseHosts(args[0]!, "the list of machines");
   const access = await openAccess(invocation);
-  const task = await planGrow(access, {
+  const task = await prepareGrow(access, {
     ...readSharedOptions(invocation),
     hosts,
     ports: readPorts(flags),
