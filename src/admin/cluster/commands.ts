@@ -1,15 +1,19 @@
 // The guided commands, each with the evidence that it requires. All functions change nothing, and throw `AdminError`.
 
 import { pathExists } from "../../platform/host/index.ts";
-import { observe } from "../observe/fact.ts";
+import type { JoinPlan } from "../init/plan.ts";
+import { readMachineId } from "../init/secure-cluster.ts";
+import { known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { type GrowOptions, isAwaited, planGrow, selectMissing } from "./grow.ts";
+import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
 import { pathOf } from "./machine-files.ts";
 import { observeCluster } from "./observe-cluster.ts";
-import type { LocalOptions } from "./options.ts";
+import type { LocalOptions, SetupOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
 import { planRemoval, type RemoveOptions } from "./remove.ts";
+import { formatOwnPeerUrl, locateReplaceProgress, planReplacement } from "./replace.ts";
 import type { RestarterOptions } from "./restarter.ts";
 import { findSourceAddress } from "./source-address.ts";
 import type { Task } from "./steps.ts";
@@ -37,13 +41,32 @@ export async function prepareGrow(
     seen = await observeCluster(access, options, { members, facts: ["own"] });
   }
   const ownAddress = await observe(
+    address ? "--address" : "the routing table",
     async () => address || findSourceAddress(hosts[0]!.address),
-    () => (address ? "--address" : "the routing table"),
   );
   const listWritten = async (): Promise<string[]> => {
     const exist = await Promise.all(hosts.map((host) => pathExists(pathOf(options, host))));
     return hosts.filter((_, at) => exist[at]).map(({ name }) => name);
   };
-  const written = await observe(listWritten, () => options.outDirectory);
+  const written = await observe(options.outDirectory, listWritten);
   return prepareTask(planGrow({ ...seen, ownAddress, written }, options), access, options);
+}
+
+/** @param options.readPlan - Describes the new member, whose address defaults to that of the former one. */
+export async function prepareReplacement(
+  access: ClusterAccess,
+  options: SetupOptions & { readonly name: string; readPlan(former: MemberReport | undefined): JoinPlan },
+): Promise<Task> {
+  const { name, settingsFile } = options;
+  const seen = await observeCluster(access, options, {
+    members: "quorum",
+    facts: ["alive", "alarms"],
+    findProgressPath: () => locateReplaceProgress(settingsFile, name),
+  });
+  const plan = options.readPlan(known(seen.members).find((member) => member.name === name));
+  await rejectOtherMember(options, name);
+  const isSetUp = await observe(settingsFile, () => isSetUpAs(settingsFile, { name, peerUrl: formatOwnPeerUrl(plan) }));
+  const machineId = await observe("this machine's certificate", () => readMachineId(plan));
+  const planned = planReplacement({ ...seen, isSetUp, machineId }, { plan, settingsFile, choices: options });
+  return prepareTask(planned, access, options);
 }

@@ -42,6 +42,7 @@ interface Needs {
   readonly members: Evidence;
   /** The other facts to observe. */
   readonly facts?: readonly Exclude<keyof Facts, "members" | "progress">[];
+  /** Is called once the members, and so the cluster ID, are known. */
   findProgressPath?(): string;
 }
 
@@ -53,11 +54,9 @@ export async function observeCluster(access: ClusterAccess, place: Place, needs:
   const { facts = [], findProgressPath } = needs;
   const { settingsFile } = place;
   const ask = <T>(name: (typeof facts)[number], source: string, query: () => Promise<T>): Promise<Fact<T>> =>
-    facts.includes(name) ? observe(query, () => source) : skip(name);
-  const members = await observe(
-    () => listMembers(access, needs.members),
-    () => `cluster ${access.clusterId}`,
-  );
+    facts.includes(name) ? observe(source, query) : skip(name);
+  const members = await observe(access.endpoints.join(), () => listMembers(access, needs.members));
+  const path = findProgressPath?.();
   const own = await ask("own", settingsFile, async () => findLocalMember(settingsFile, known(members)));
   return {
     members,
@@ -66,9 +65,7 @@ export async function observeCluster(access: ClusterAccess, place: Place, needs:
     alarms: await ask("alarms", "the cluster", async () => known(members) && access.listAlarms()),
     ca: await ask("ca", "this machine's CA", async () => readCa(place, known(own))),
     proxies: await ask("proxies", "the peer ports", async () => (await listProxies(known(members), place)).proxies),
-    progress: await (findProgressPath
-      ? observe(() => readProgress(findProgressPath()), findProgressPath)
-      : skip("progress")),
+    progress: await (path === undefined ? skip("progress") : observe(path, () => readProgress(path))),
   };
 }
 

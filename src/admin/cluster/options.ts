@@ -21,7 +21,9 @@ export interface JoinFileOptions extends LocalOptions {
 }
 
 /** The options of operations that set up this machine as a new member. */
-export interface SetupOptions extends LocalOptions {
+export interface SetupOptions extends LocalOptions, SetupChoices {}
+
+export interface SetupChoices {
   /** Whether the settings file of another member may be replaced. */
   readonly force: boolean;
   /** Further settings, from the command line. */

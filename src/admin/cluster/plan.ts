@@ -2,13 +2,19 @@
 // `runTask`. A plan follows from the observation alone, so a repeated command completes an interrupted one.
 
 import type { AddLearner, AddMember } from "./actions/add-member.ts";
+import type { AddSelf, PromoteSelf, StartSelf, WriteOwnSettings } from "./actions/join.ts";
 import type { ListenOnAddress, WriteMemberList } from "./actions/open-to-members.ts";
 import type { RemoveMember } from "./actions/remove-member.ts";
-import type { RevokeMachines } from "./actions/revoke.ts";
+import type { RevokeFormer, RevokeMachines } from "./actions/revoke.ts";
 import type { WriteJoinFiles } from "./actions/write-join-files.ts";
 
 /** What to do, as data. The action of the same name says how. */
 export type PlannedStep =
+  | RevokeFormer
+  | AddSelf
+  | WriteOwnSettings
+  | StartSelf
+  | PromoteSelf
   | AddMember
   | AddLearner
   | WriteMemberList

@@ -6,18 +6,19 @@ import { dirname } from "node:path";
 import { replaceFile } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { addLearnerStep, addMemberStep } from "./actions/add-member.ts";
-import type { Context } from "./actions/context.ts";
+import type { Context, NotedStep } from "./actions/context.ts";
+import { addSelfStep, promoteSelfStep, startSelfStep, writeOwnSettingsStep } from "./actions/join.ts";
 import { listenOnAddressStep, writeMemberListStep } from "./actions/open-to-members.ts";
 import { removeMemberStep } from "./actions/remove-member.ts";
-import { revokeMachinesStep } from "./actions/revoke.ts";
+import { revokeFormerStep, revokeMachinesStep } from "./actions/revoke.ts";
 import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import type { LocalOptions } from "./options.ts";
 import type { Plan, PlannedStep } from "./plan.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
-import type { Step, Task } from "./steps.ts";
+import type { Task } from "./steps.ts";
 
-type Action<Planned> = (planned: Planned, context: Context) => Step | Promise<Step>;
+type Action<Planned> = (planned: Planned, context: Context) => NotedStep | Promise<NotedStep>;
 
 const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Planned> } = {
   "add-member": addMemberStep,
@@ -27,6 +28,11 @@ const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Pl
   "write-join-files": writeJoinFilesStep,
   "remove-member": removeMemberStep,
   "revoke-machines": revokeMachinesStep,
+  "add-self": addSelfStep,
+  "write-own-settings": writeOwnSettingsStep,
+  "start-self": startSelfStep,
+  "promote-self": promoteSelfStep,
+  "revoke-former": revokeFormerStep,
 };
 
 /** Changes nothing. @throws {AdminError} */
@@ -36,7 +42,7 @@ export async function prepareTask(
   options: LocalOptions & Partial<RestarterOptions>,
 ): Promise<Task> {
   const context = { access, options, restarter: await createRestarter({ restartCommand: "", ...options }) };
-  const steps: Step[] = [];
+  const steps: NotedStep[] = [];
   for (const planned of plan.steps) steps.push(await (actions[planned.kind] as Action<PlannedStep>)(planned, context));
   const [first] = steps;
   if (first !== undefined && progress?.text !== undefined) {
@@ -45,6 +51,7 @@ export async function prepareTask(
   }
   return {
     ...plan,
+    notes: [...steps.flatMap(({ notes = [] }) => notes), ...plan.notes],
     steps,
     async cleanUp() {
       if (progress !== undefined) await rm(progress.path, { force: true });

@@ -27,7 +27,7 @@ import {
 import { getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { editSettings } from "../settings/machine-config.ts";
-import { revokeStep } from "./actions/revoke.ts";
+import { revokeFormerStep } from "./actions/revoke.ts";
 import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess } from "./cluster-access.ts";
@@ -115,7 +115,9 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
     steps: [
       ...(isBegun ? [] : [await forceNewClusterStep(context)]),
       await writeClusterStep(context),
-      ...(machineId === undefined || removed.length === 0 ? [] : [revokeStep(options, { names: removed, machineId })]),
+      ...(machineId === undefined || removed.length === 0
+        ? []
+        : [revokeFormerStep({ kind: "revoke-former", names: removed, machineId }, { options })]),
       ...(others.length === 0
         ? []
         : [await writeJoinFilesStep({ ...options, files: others, hasOwn: true }, { options })]),

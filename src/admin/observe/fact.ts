@@ -9,11 +9,9 @@ export function known<T>(fact: Fact<T>): T {
   throw fact.reason;
 }
 
-/** @param describeSource - Is called once the value is known. */
-export async function observe<T>(query: () => Promise<T>, describeSource: (value: T) => string): Promise<Fact<T>> {
+export async function observe<T>(source: string, query: () => Promise<T>): Promise<Fact<T>> {
   try {
-    const value = await query();
-    return { isKnown: true, value, source: describeSource(value) };
+    return { isKnown: true, value: await query(), source };
   } catch (reason) {
     if (!(reason instanceof Error)) throw reason;
     return { isKnown: false, reason };

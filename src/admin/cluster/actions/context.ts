@@ -1,6 +1,7 @@
 import type { ClusterAccess } from "../cluster-access.ts";
 import type { LocalOptions } from "../options.ts";
 import type { Restarter } from "../restarter.ts";
+import type { Step } from "../steps.ts";
 
 /** What the actions work with. */
 export interface Context {
@@ -8,3 +9,6 @@ export interface Context {
   readonly options: LocalOptions;
   readonly restarter: Restarter;
 }
+
+/** Its notes come before those of the plan. */
+export type NotedStep = Step & { readonly notes?: readonly string[] };

@@ -10,6 +10,7 @@ import { recordChange } from "../../durable-changes.ts";
 import { pollUntil } from "../../poll.ts";
 import type { LocalOptions } from "../options.ts";
 import type { Step } from "../steps.ts";
+import type { Context } from "./context.ts";
 
 /** A running member gets the CA within seconds. */
 const caTimeoutMs = 30_000;
@@ -41,14 +42,16 @@ export function revokeMachinesStep(
   };
 }
 
-interface Revocation {
+/** Revokes the machines that had these names before a replacement or a recovery. */
+export interface RevokeFormer {
+  readonly kind: "revoke-former";
   readonly names: readonly string[];
   /** The ID of this machine, which keeps its certificates even if it has one of the names. */
   readonly machineId: string;
 }
 
 /** This step needs a shared CA, and this machine's member must be running to send the revocation to the others. */
-export function revokeStep(options: LocalOptions, { names, machineId }: Revocation): Step {
+export function revokeFormerStep({ names, machineId }: RevokeFormer, { options }: Pick<Context, "options">): Step {
   return {
     text: `revoke the former certificates of ${names.join(", ")}`,
     async run(reporter) {

@@ -2,11 +2,11 @@ import { isAbsolute } from "node:path";
 import { filesIn } from "../../../admin/certs/holder-files.ts";
 import { certificateDirectory, readMemberSettings } from "../../../admin/certs/host-settings.ts";
 import { ClusterAccess } from "../../../admin/cluster/cluster-access.ts";
+import { prepareReplacement } from "../../../admin/cluster/commands.ts";
 import { planFromFile } from "../../../admin/cluster/from-file.ts";
 import { readJoinFile } from "../../../admin/cluster/join-file.ts";
 import type { SetupOptions } from "../../../admin/cluster/options.ts";
 import { planProxyFromFile } from "../../../admin/cluster/proxy-from-file.ts";
-import { planReplacement } from "../../../admin/cluster/replace.ts";
 import { planTlsFromFile } from "../../../admin/cluster/tls-from-file.ts";
 import { parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
@@ -71,12 +71,11 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
     await useMemberCertificate(flags, { name, address: flags.text("address") || "ADDRESS", certificates });
   }
   const access = new ClusterAccess(await readConnectOptions(invocation));
-  const members = await access.members();
-  const plan = readReplacementPlan(
-    flags,
-    members.find((member) => member.name === name),
+  const readPlan = (former: MemberReport | undefined): JoinPlan => readReplacementPlan(flags, former);
+  await confirmAndRun(
+    invocation,
+    await prepareReplacement(access, { ...readSetupOptions(invocation), name, readPlan }),
   );
-  await confirmAndRun(invocation, await planReplacement(access, { ...readSetupOptions(invocation), members, plan }));
 }
 
 /** Returns this machine's existing settings for that member, so that it keeps its data directory by default. */
