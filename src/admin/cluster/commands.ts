@@ -9,6 +9,7 @@ import type { ClusterAccess } from "./cluster-access.ts";
 import { type GrowOptions, isAwaited, planGrow, selectMissing } from "./grow.ts";
 import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
 import { pathOf } from "./machine-files.ts";
+import { type MoveOptions, planMove } from "./move.ts";
 import { observeCluster } from "./observe-cluster.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
@@ -20,6 +21,8 @@ import type { Task } from "./steps.ts";
 
 /** The timeout for what should already hold when a command begins. */
 const initialCheckMs = 15_000;
+
+const healthy = { healthyWithinMs: initialCheckMs };
 
 type Options<Own> = Own & LocalOptions & RestarterOptions;
 
@@ -37,7 +40,7 @@ export async function prepareGrow(
   // A cluster that has grown need not be healthy.
   let seen = await observeCluster(access, options, { members: "any" });
   if (!seen.members.isKnown || selectMissing(seen.members.value, options).length > 0) {
-    const members = { healthyWithinMs: initialCheckMs, except: (member: MemberReport) => isAwaited(member, hosts) };
+    const members = { ...healthy, except: (member: MemberReport) => isAwaited(member, hosts) };
     seen = await observeCluster(access, options, { members, facts: ["own"] });
   }
   const ownAddress = await observe(
@@ -69,4 +72,9 @@ export async function prepareReplacement(
   const machineId = await observe("this machine's certificate", () => readMachineId(plan));
   const planned = planReplacement({ ...seen, isSetUp, machineId }, { plan, settingsFile, choices: options });
   return prepareTask(planned, access, options);
+}
+
+export async function prepareMove(access: ClusterAccess, options: Options<MoveOptions>): Promise<Task> {
+  const seen = await observeCluster(access, options, { members: healthy, facts: ["own"] });
+  return prepareTask(planMove(seen, options), access, options);
 }

@@ -3,6 +3,7 @@
 
 import type { AddLearner, AddMember } from "./actions/add-member.ts";
 import type { AddSelf, PromoteSelf, StartSelf, WriteOwnSettings } from "./actions/join.ts";
+import type { MoveMember } from "./actions/move-member.ts";
 import type { ListenOnAddress, WriteMemberList } from "./actions/open-to-members.ts";
 import type { RemoveMember } from "./actions/remove-member.ts";
 import type { RevokeFormer, RevokeMachines } from "./actions/revoke.ts";
@@ -10,6 +11,7 @@ import type { WriteJoinFiles } from "./actions/write-join-files.ts";
 
 /** What to do, as data. The action of the same name says how. */
 export type PlannedStep =
+  | MoveMember
   | RevokeFormer
   | AddSelf
   | WriteOwnSettings

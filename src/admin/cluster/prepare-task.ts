@@ -8,6 +8,7 @@ import { recordChange } from "../durable-changes.ts";
 import { addLearnerStep, addMemberStep } from "./actions/add-member.ts";
 import type { Context, NotedStep } from "./actions/context.ts";
 import { addSelfStep, promoteSelfStep, startSelfStep, writeOwnSettingsStep } from "./actions/join.ts";
+import { moveMemberStep } from "./actions/move-member.ts";
 import { listenOnAddressStep, writeMemberListStep } from "./actions/open-to-members.ts";
 import { removeMemberStep } from "./actions/remove-member.ts";
 import { revokeFormerStep, revokeMachinesStep } from "./actions/revoke.ts";
@@ -33,6 +34,7 @@ const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Pl
   "start-self": startSelfStep,
   "promote-self": promoteSelfStep,
   "revoke-former": revokeFormerStep,
+  "move-member": moveMemberStep,
 };
 
 /** Changes nothing. @throws {AdminError} */

@@ -3,9 +3,8 @@
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
-import { prepareGrow, prepareRemoval } from "../../admin/cluster/commands.ts";
+import { prepareGrow, prepareMove, prepareRemoval } from "../../admin/cluster/commands.ts";
 import { planTlsMove } from "../../admin/cluster/enable-tls.ts";
-import { planMove } from "../../admin/cluster/move.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
 import type { JoinFileOptions } from "../../admin/cluster/options.ts";
 import { planRecovery } from "../../admin/cluster/recover.ts";
@@ -105,7 +104,7 @@ export async function move(invocation: CliInvocation): Promise<void> {
   if (isOffline) prepare(invocation);
   const access = isOffline ? undefined : await openAccess(invocation);
   const options = { ...readSharedOptions(invocation), hosts };
-  const task = await (access === undefined ? planOfflineMove(options) : planMove(access, options));
+  const task = await (access === undefined ? planOfflineMove(options) : prepareMove(access, options));
   await confirmAndRun(invocation, task);
 }
 

@@ -1,0 +1,49 @@
+import type { MemberReport } from "../../observe/member-report.ts";
+import { checkStartable } from "../../settings/check-startable.ts";
+import type { ConfValues } from "../../settings/edit-conf.ts";
+import { recordPeerUrls } from "../add-member.ts";
+import { editAddresses } from "../edit-addresses.ts";
+import { issueForMachines } from "../machine-certificates.ts";
+import type { Move } from "../move-order.ts";
+import type { Step } from "../steps.ts";
+import type { Context } from "./context.ts";
+
+/** Restarts a member at its new address, and then gives the cluster its new peer URLs. */
+export interface MoveMember extends Move<MemberReport> {
+  readonly kind: "move-member";
+  /** The new settings of this machine's member. Undefined for another member, or if it already listens there. */
+  readonly settings: ConfValues | undefined;
+  /** Instructions for the operator, for a member on another machine. */
+  readonly advice: readonly string[];
+}
+
+export async function moveMemberStep(planned: MoveMember, { access, options, restarter }: Context): Promise<Step> {
+  const { advice, clientUrl, file, member, settings, to } = planned;
+  const { settingsFile, waitMs } = options;
+  const { config, listeners } = settings === undefined ? {} : await editAddresses(settingsFile, settings);
+  if (config !== undefined) await checkStartable(config, { env: options.env, writesCertificates: true });
+  let isRecorded = false;
+  return {
+    text: `move ${member.shown} to ${file.address}${config ? `: write ${config.path} and restart${listeners}` : ""}`,
+    stops: restarter.findUnit(member),
+    async run(reporter) {
+      await access.waitUntilHealthy(waitMs);
+      if (config !== undefined) {
+        await config.write();
+        if (file.isSecure) await issueForMachines(options, [], true);
+        await restarter.restart(member, reporter);
+      }
+      for (const line of advice) reporter.info(line);
+      await access.waitForEndpoint(clientUrl, member, waitMs);
+      await recordPeerUrls(access, member, to);
+      isRecorded = true;
+      await access.waitUntilHealthy(waitMs);
+      return `its client URL is ${clientUrl}`;
+    },
+    async undo(reporter) {
+      const restored = isRecorded ? undefined : await config?.revert();
+      if (restored !== undefined) await restarter.restart(member, reporter);
+      return restored;
+    },
+  };
+}
