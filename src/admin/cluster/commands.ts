@@ -15,12 +15,14 @@ import type { LocalOptions, SetupOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
 import { planRemoval, type RemoveOptions } from "./remove.ts";
 import { formatOwnPeerUrl, locateReplaceProgress, planReplacement } from "./replace.ts";
+import { planOwnRestart, planRestart } from "./restart.ts";
+import { locateRestartProgress } from "./restart-progress.ts";
 import type { RestarterOptions } from "./restarter.ts";
 import { findSourceAddress } from "./source-address.ts";
 import type { Task } from "./steps.ts";
 
 /** The timeout for what should already hold when a command begins. */
-const initialCheckMs = 15_000;
+export const initialCheckMs = 15_000;
 
 const healthy = { healthyWithinMs: initialCheckMs };
 
@@ -77,4 +79,28 @@ export async function prepareReplacement(
 export async function prepareMove(access: ClusterAccess, options: Options<MoveOptions>): Promise<Task> {
   const seen = await observeCluster(access, options, { members: healthy, facts: ["own"] });
   return prepareTask(planMove(seen, options), access, options);
+}
+
+/** @param options.targetVersion - See `planRestart`. */
+export async function prepareRestart(
+  access: ClusterAccess,
+  options: Options<{ readonly targetVersion: string }>,
+): Promise<Task> {
+  const { env, now, targetVersion } = options;
+  const findProgressPath = (): string => locateRestartProgress(env, access.clusterId ?? "");
+  const seen = await observeCluster(access, options, {
+    members: healthy,
+    facts: ["processes", "clusterVersion"],
+    findProgressPath,
+  });
+  return prepareTask(
+    planRestart(seen, { targetVersion, now: now(), progressPath: findProgressPath() }),
+    access,
+    options,
+  );
+}
+
+export async function prepareOwnRestart(access: ClusterAccess, options: Options<object>): Promise<Task> {
+  const seen = await observeCluster(access, options, { members: healthy, facts: ["own", "processes"] });
+  return prepareTask(planOwnRestart(seen, options), access, options);
 }

@@ -8,7 +8,7 @@ import { listMachines, type Machine, queryUsage } from "../certs/machines.ts";
 import { type CertPaths, locateCa } from "../certs/paths.ts";
 import { type Fact, known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
-import type { ClusterAccess } from "./cluster-access.ts";
+import type { ClusterAccess, ProcessInfo } from "./cluster-access.ts";
 import { type ListedProxy, listProxies } from "./list-proxies.ts";
 import { findLocalMember, type LocalMember } from "./local-member.ts";
 
@@ -32,6 +32,10 @@ interface Facts {
   /** This machine's CA, if it has one, with the machines that have its certificates. */
   readonly ca: { readonly isShared: boolean; readonly machines: readonly Machine[] } | undefined;
   readonly proxies: readonly ListedProxy[];
+  /** By member ID. */
+  readonly processes: ReadonlyMap<bigint, Fact<ProcessInfo>>;
+  /** Such as `3.7.0`. */
+  readonly clusterVersion: string;
   /** The text of the file from which an interrupted run resumes, if there is one. */
   readonly progress: string | undefined;
 }
@@ -65,6 +69,10 @@ export async function observeCluster(access: ClusterAccess, place: Place, needs:
     alarms: await ask("alarms", "the cluster", async () => known(members) && access.listAlarms()),
     ca: await ask("ca", "this machine's CA", async () => readCa(place, known(own))),
     proxies: await ask("proxies", "the peer ports", async () => (await listProxies(known(members), place)).proxies),
+    processes: await ask("processes", "the members' metrics", async () => queryProcesses(access, known(members))),
+    clusterVersion: await ask("clusterVersion", "the first member", async () =>
+      access.clusterVersion(known(members)[0]!.endpoint!),
+    ),
     progress: await (path === undefined ? skip("progress") : observe(path, () => readProgress(path))),
   };
 }
@@ -76,6 +84,12 @@ async function skip(name: keyof Facts): Promise<Fact<never>> {
 function listMembers(access: ClusterAccess, evidence: Evidence): Promise<readonly MemberReport[]> {
   if (typeof evidence === "string") return access.members(evidence === "quorum");
   return access.waitUntilHealthy(evidence.healthyWithinMs, evidence.except);
+}
+
+async function queryProcesses(access: ClusterAccess, members: readonly MemberReport[]): Promise<Facts["processes"]> {
+  const query = async (member: MemberReport) =>
+    [member.id, await observe(member.shown, () => access.getProcessInfo(member))] as const;
+  return new Map(await Promise.all(members.map(query)));
 }
 
 async function readCa(paths: CertPaths, own: LocalMember | undefined): Promise<Facts["ca"]> {

@@ -6,11 +6,14 @@ import type { AddSelf, PromoteSelf, StartSelf, WriteOwnSettings } from "./action
 import type { MoveMember } from "./actions/move-member.ts";
 import type { ListenOnAddress, WriteMemberList } from "./actions/open-to-members.ts";
 import type { RemoveMember } from "./actions/remove-member.ts";
+import type { CompareData, RestartMember } from "./actions/restart-member.ts";
 import type { RevokeFormer, RevokeMachines } from "./actions/revoke.ts";
 import type { WriteJoinFiles } from "./actions/write-join-files.ts";
 
 /** What to do, as data. The action of the same name says how. */
 export type PlannedStep =
+  | RestartMember
+  | CompareData
   | MoveMember
   | RevokeFormer
   | AddSelf
@@ -45,4 +48,13 @@ export function nothingToDo(state: string, ...notes: string[]): Plan {
 
 export function formatNames(all: readonly { readonly name: string }[]): string {
   return all.map(({ name }) => name).join(", ");
+}
+
+/** A progress file in JSON. One that is damaged counts as missing. */
+export function parseProgress<Progress>(text: string | undefined): Progress | undefined {
+  try {
+    return (JSON.parse(text ?? "") as Progress | null) ?? undefined;
+  } catch {
+    return undefined;
+  }
 }

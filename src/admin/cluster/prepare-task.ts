@@ -11,6 +11,7 @@ import { addSelfStep, promoteSelfStep, startSelfStep, writeOwnSettingsStep } fro
 import { moveMemberStep } from "./actions/move-member.ts";
 import { listenOnAddressStep, writeMemberListStep } from "./actions/open-to-members.ts";
 import { removeMemberStep } from "./actions/remove-member.ts";
+import { compareDataStep, restartMemberStep } from "./actions/restart-member.ts";
 import { revokeFormerStep, revokeMachinesStep } from "./actions/revoke.ts";
 import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
@@ -35,6 +36,8 @@ const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Pl
   "promote-self": promoteSelfStep,
   "revoke-former": revokeFormerStep,
   "move-member": moveMemberStep,
+  "restart-member": restartMemberStep,
+  "compare-data": compareDataStep,
 };
 
 /** Changes nothing. @throws {AdminError} */

@@ -4,9 +4,9 @@ import { checkMachine } from "../check-conf.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { formatFindings } from "../settings/check-startable.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
+import { prepareOwnRestart } from "./commands.ts";
 import { startLocalMember } from "./local-member.ts";
 import type { LocalOptions } from "./options.ts";
-import { planMemberRestart } from "./restart.ts";
 import type { Task } from "./steps.ts";
 import { inspectHost, listPendingChanges } from "./this-host.ts";
 
@@ -26,7 +26,7 @@ export async function planRestartIfChanged(access: ClusterAccess, options: Local
   }
   const { notes, steps } =
     role === "member"
-      ? await planMemberRestart(access, { ...options, restartCommand: `systemctl restart ${service.unit}` })
+      ? await prepareOwnRestart(access, { ...options, restartCommand: `systemctl restart ${service.unit}` })
       : {
           notes: [],
           steps: [{ text: `restart ${service.unit}`, stops: service.unit, run: () => startLocalMember(options) }],

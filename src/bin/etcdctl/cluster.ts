@@ -3,12 +3,11 @@
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
-import { prepareGrow, prepareMove, prepareRemoval } from "../../admin/cluster/commands.ts";
+import { prepareGrow, prepareMove, prepareRemoval, prepareRestart } from "../../admin/cluster/commands.ts";
 import { planTlsMove } from "../../admin/cluster/enable-tls.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
 import type { JoinFileOptions } from "../../admin/cluster/options.ts";
 import { planRecovery } from "../../admin/cluster/recover.ts";
-import { planRestart } from "../../admin/cluster/restart.ts";
 import { planRestartIfChanged } from "../../admin/cluster/restart-if-changed.ts";
 import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
 import { parseAddresses, parseHosts } from "../../admin/init/validate.ts";
@@ -32,8 +31,9 @@ export async function restart(invocation: CliInvocation): Promise<void> {
     return confirmAndRun(invocation, await planRestartIfChanged(access, options));
   }
   const ssh = flags.text("ssh-command");
-  const task = await planRestart(access, {
+  const task = await prepareRestart(access, {
     ...readTaskOptions(invocation),
+    ...readCertPaths(flags),
     restartCommand: flags.text("restart-command") || (ssh && `${ssh} systemctl restart etcd`),
     targetVersion: flags.text("target-version"),
   });

@@ -1,0 +1,82 @@
+import { formatGoDuration } from "../../../platform/base/index.ts";
+import { AdminError } from "../../error.ts";
+import { findLeader, type MemberReport } from "../../observe/member-report.ts";
+import type { Reporter } from "../../reporter.ts";
+import { system } from "../../system.ts";
+import type { Step } from "../steps.ts";
+import { validateVersionChange } from "../versions.ts";
+import type { Context } from "./context.ts";
+
+/** Restarts a member once all are healthy, and checks its version and its data afterwards. */
+export interface RestartMember {
+  readonly kind: "restart-member";
+  readonly member: MemberReport;
+  /** The start time of its present process. */
+  readonly startedAtSeconds: number;
+}
+
+export interface CompareData {
+  readonly kind: "compare-data";
+  readonly members: readonly MemberReport[];
+}
+
+export function restartMemberStep(planned: RestartMember, context: Context): Step {
+  const { member } = planned;
+  const how = context.restarter.commandFor(member) ?? "manually, on its machine";
+  const before = member.status!.leader === member.id ? "transfer leadership and " : "";
+  return {
+    text: `${before}restart ${member.shown}: ${how}`,
+    stops: context.restarter.findUnit(member),
+    run: (reporter) => restartOne(planned, context, reporter),
+  };
+}
+
+export function compareDataStep({ members }: CompareData, { access, options }: Context): Step {
+  return { text: "compare the members' data", run: () => compareData(members, { access, timeoutMs: options.waitMs }) };
+}
+
+async function restartOne(
+  { member, startedAtSeconds }: RestartMember,
+  context: Context,
+  reporter: Reporter,
+): Promise<string> {
+  const { access, restarter } = context;
+  const timeoutMs = context.options.waitMs;
+  const members = await access.waitUntilHealthy(timeoutMs);
+  const present = members.find(({ id }) => id === member.id);
+  if (present === undefined) return "it is no longer a member";
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  if (findLeader(members)?.id === member.id && voters.length > 1) {
+    await access.transferLeadership(present, members);
+  }
+  const cluster = await access.clusterVersion(present.endpoint!);
+  const beganMs = system().monotonicMs();
+  await restarter.restart(member, reporter);
+  const process = await access.waitForRestart(member, startedAtSeconds, timeoutMs);
+  const after = await access.waitUntilHealthy(timeoutMs);
+  const tookMs = system().monotonicMs() - beganMs;
+  const returned = after.find(({ id }) => id === member.id)!;
+  const { version } = returned.status!;
+  const step = { from: member.status!.version, to: version, cluster, ...process };
+  const problem = validateVersionChange(step);
+  if (problem !== undefined) {
+    throw new AdminError(`${problem}; the others were not restarted`);
+  }
+  const other = after.find(({ id, isLearner }) => id !== member.id && !isLearner);
+  const same = other && (await compareData([returned, other], { access, timeoutMs }));
+  const took = `back after ${formatGoDuration(Math.round(tookMs))}`;
+  const release = process.release === undefined ? version : `${process.release} (etcd ${version})`;
+  return [took, `version ${release}`, ...(same === undefined ? [] : [same])].join(", ");
+}
+
+/** Learners are left out, because they reject HashKV. @throws {AdminError} if the data differ */
+export async function compareData(
+  members: readonly MemberReport[],
+  { access, timeoutMs }: Pick<Context, "access"> & { readonly timeoutMs: number },
+): Promise<string | undefined> {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  if (voters.length < 2) return undefined;
+  const [first, ...others] = voters.map(({ name }) => name);
+  const revision = await access.requireSameData(voters, timeoutMs);
+  return `${first} has the same data as ${others.join(", ")} at revision ${revision}`;
+}
