@@ -9,7 +9,6 @@ import type { MemberReport } from "../observe/member-report.ts";
 import { pollUntil } from "../poll.ts";
 import { system } from "../system.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
-import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
 
@@ -93,34 +92,6 @@ export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutM
       return true;
     },
   });
-}
-
-export interface NewMember {
-  readonly name: string;
-  readonly address: string;
-  readonly peerUrl: string;
-  /** Instructions for the operator to follow on the new machine. */
-  readonly advice: readonly string[];
-}
-
-/** The step that adds and promotes a learner while the operator sets up its machine. */
-export function addMemberStep(
-  access: ClusterAccess,
-  { name, address, peerUrl, advice }: NewMember,
-  waitMs: number,
-): Step {
-  return {
-    text: `add ${name} (${address}) as a learner, and promote it when it has caught up`,
-    async run(reporter) {
-      const id = await addLearner(access, peerUrl);
-      const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
-      if (!isStarted) for (const line of advice) reporter.info(line);
-      await promoteLearner(access, id, waitMs);
-      await access.waitUntilHealthy(waitMs);
-      return `${name} is a voting member`;
-    },
-    undo: () => removeUnstarted(access, peerUrl, name),
-  };
 }
 
 /** Removes a learner that never started. One that has started is harmless and is kept for the next run. */

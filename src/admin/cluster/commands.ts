@@ -1,11 +1,13 @@
 // The guided commands, each with the evidence that it requires. All functions change nothing, and throw `AdminError`.
 
 import { pathExists } from "../../platform/host/index.ts";
+import { loadMachineId } from "../certs/machine-id.ts";
+import type { ConnectOptions } from "../connection.ts";
 import type { JoinPlan } from "../init/plan.ts";
 import { readMachineId } from "../init/secure-cluster.ts";
 import { known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
-import type { ClusterAccess } from "./cluster-access.ts";
+import { ClusterAccess } from "./cluster-access.ts";
 import { type GrowOptions, isAwaited, planGrow, selectMissing } from "./grow.ts";
 import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
 import { pathOf } from "./machine-files.ts";
@@ -13,6 +15,7 @@ import { type MoveOptions, planMove } from "./move.ts";
 import { observeCluster } from "./observe-cluster.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
+import { locateRecoveryProgress, planRecovery, type RecoverOptions } from "./recover.ts";
 import { planRemoval, type RemoveOptions } from "./remove.ts";
 import { formatOwnPeerUrl, locateReplaceProgress, planReplacement } from "./replace.ts";
 import { planOwnRestart, planRestart } from "./restart.ts";
@@ -103,4 +106,15 @@ export async function prepareRestart(
 export async function prepareOwnRestart(access: ClusterAccess, options: Options<object>): Promise<Task> {
   const seen = await observeCluster(access, options, { members: healthy, facts: ["own", "processes"] });
   return prepareTask(planOwnRestart(seen, options), access, options);
+}
+
+export async function prepareRecovery(connect: ConnectOptions, options: Options<RecoverOptions>): Promise<Task> {
+  const { settings, settingsFile } = options;
+  const findProgressPath = (): string => locateRecoveryProgress(settingsFile);
+  const seen = await observeCluster(new ClusterAccess(connect), options, { survey: options, findProgressPath });
+  const machineId = await observe(settings.certFile, () => loadMachineId(settings.certFile));
+  const plan = planRecovery({ ...seen, machineId }, options);
+  // Only this member is contacted, because the other survivors still have the old membership.
+  const clientOptions = { ...connect.clientOptions, endpoints: known(seen.survey).own.clientUrls };
+  return prepareTask(plan, new ClusterAccess({ ...connect, clientOptions }), options);
 }

@@ -8,6 +8,7 @@ import { listMachines, type Machine, queryUsage } from "../certs/machines.ts";
 import { type CertPaths, locateCa } from "../certs/paths.ts";
 import { type Fact, known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
+import { type Survey, type SurveyOptions, surveySurvivors } from "../observe/survivors.ts";
 import type { ClusterAccess, ProcessInfo } from "./cluster-access.ts";
 import { type ListedProxy, listProxies } from "./list-proxies.ts";
 import { findLocalMember, type LocalMember } from "./local-member.ts";
@@ -36,6 +37,8 @@ interface Facts {
   readonly processes: ReadonlyMap<bigint, Fact<ProcessInfo>>;
   /** Such as `3.7.0`. */
   readonly clusterVersion: string;
+  /** The members and their logs according to the peer ports, which respond without a quorum. */
+  readonly survey: Survey;
   /** The text of the file from which an interrupted run resumes, if there is one. */
   readonly progress: string | undefined;
 }
@@ -43,9 +46,10 @@ interface Facts {
 export type Observation = { readonly [Name in keyof Facts]: Fact<Facts[Name]> };
 
 interface Needs {
-  readonly members: Evidence;
+  readonly members?: Evidence;
+  readonly survey?: SurveyOptions;
   /** The other facts to observe. */
-  readonly facts?: readonly Exclude<keyof Facts, "members" | "progress">[];
+  readonly facts?: readonly Exclude<keyof Facts, "members" | "survey" | "progress">[];
   /** Is called once the members, and so the cluster ID, are known. */
   findProgressPath?(): string;
 }
@@ -55,11 +59,13 @@ interface Place extends CertPaths {
 }
 
 export async function observeCluster(access: ClusterAccess, place: Place, needs: Needs): Promise<Observation> {
-  const { facts = [], findProgressPath } = needs;
+  const { members: evidence, facts = [], findProgressPath, survey } = needs;
   const { settingsFile } = place;
   const ask = <T>(name: (typeof facts)[number], source: string, query: () => Promise<T>): Promise<Fact<T>> =>
     facts.includes(name) ? observe(source, query) : skip(name);
-  const members = await observe(access.endpoints.join(), () => listMembers(access, needs.members));
+  const members = await (evidence
+    ? observe(access.endpoints.join(), () => listMembers(access, evidence))
+    : skip("members"));
   const path = findProgressPath?.();
   const own = await ask("own", settingsFile, async () => findLocalMember(settingsFile, known(members)));
   return {
@@ -73,6 +79,7 @@ export async function observeCluster(access: ClusterAccess, place: Place, needs:
     clusterVersion: await ask("clusterVersion", "the first member", async () =>
       access.clusterVersion(known(members)[0]!.endpoint!),
     ),
+    survey: await (survey ? observe("the peer ports", () => surveySurvivors(survey)) : skip("survey")),
     progress: await (path === undefined ? skip("progress") : observe(path, () => readProgress(path))),
   };
 }

@@ -2,6 +2,8 @@
 // `runTask`. A plan follows from the observation alone, so a repeated command completes an interrupted one.
 
 import type { AddLearner, AddMember } from "./actions/add-member.ts";
+import type { DowngradeCluster } from "./actions/downgrade.ts";
+import type { ForceNewCluster, WriteRecoveredCluster } from "./actions/force-new-cluster.ts";
 import type { AddSelf, PromoteSelf, StartSelf, WriteOwnSettings } from "./actions/join.ts";
 import type { MoveMember } from "./actions/move-member.ts";
 import type { ListenOnAddress, WriteMemberList } from "./actions/open-to-members.ts";
@@ -12,6 +14,9 @@ import type { WriteJoinFiles } from "./actions/write-join-files.ts";
 
 /** What to do, as data. The action of the same name says how. */
 export type PlannedStep =
+  | DowngradeCluster
+  | ForceNewCluster
+  | WriteRecoveredCluster
   | RestartMember
   | CompareData
   | MoveMember

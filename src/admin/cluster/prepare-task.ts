@@ -7,6 +7,8 @@ import { replaceFile } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { addLearnerStep, addMemberStep } from "./actions/add-member.ts";
 import type { Context, NotedStep } from "./actions/context.ts";
+import { downgradeClusterStep } from "./actions/downgrade.ts";
+import { forceNewClusterStep, writeRecoveredClusterStep } from "./actions/force-new-cluster.ts";
 import { addSelfStep, promoteSelfStep, startSelfStep, writeOwnSettingsStep } from "./actions/join.ts";
 import { moveMemberStep } from "./actions/move-member.ts";
 import { listenOnAddressStep, writeMemberListStep } from "./actions/open-to-members.ts";
@@ -38,6 +40,9 @@ const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Pl
   "move-member": moveMemberStep,
   "restart-member": restartMemberStep,
   "compare-data": compareDataStep,
+  "force-new-cluster": forceNewClusterStep,
+  "write-recovered-cluster": writeRecoveredClusterStep,
+  "downgrade-cluster": downgradeClusterStep,
 };
 
 /** Changes nothing. @throws {AdminError} */

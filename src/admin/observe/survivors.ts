@@ -52,13 +52,30 @@ const startMs = 15_000;
 const candidacyMs = 30_000;
 const pollIntervalMs = 200;
 
+export interface SurveyOptions {
+  readonly settings: Settings;
+  /** The names of the survivors whose log positions are not needed. */
+  readonly without: readonly string[];
+  readonly waitMs: number;
+}
+
 /** @throws {AdminError} unless a member runs on this machine */
-export function surveyFrom(settings: Settings): Promise<Survey> {
-  return pollUntil({
+export async function surveySurvivors(options: SurveyOptions): Promise<Survey> {
+  const { settings } = options;
+  const survey = await pollUntil({
     what: `${settings.name}, the member of this machine, to respond`,
     timeoutMs: startMs,
     poll: () => surveyOnce(settings),
   });
+  // Members that can have a leader request no votes.
+  return listLiveMajority(survey.members) === undefined ? awaitVoteRequests(survey, options) : survey;
+}
+
+/** The voters that respond, if they are a majority. */
+export function listLiveMajority(members: readonly Survivor[]): Survivor[] | undefined {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const alive = voters.filter(({ has }) => has !== "lost");
+  return alive.length * 2 > voters.length ? alive : undefined;
 }
 
 async function surveyOnce(settings: Settings): Promise<Survey> {
@@ -102,22 +119,16 @@ async function probeMember({ id, peerUrls }: ClusterMember, own: PeerView, tls: 
   return found;
 }
 
-interface AwaitOptions {
-  readonly isAwaited: (member: Survivor) => boolean;
-  readonly timeoutMs: number;
-}
-
 /** Waits for vote requests from the "unreported" survivors. Those that send none in time stay "unreported". */
-export async function awaitVoteRequests(
+async function awaitVoteRequests(
   { members: surveyed, ...survey }: Survey,
-  settings: Settings,
-  { isAwaited, timeoutMs }: AwaitOptions,
+  { settings, waitMs, without }: SurveyOptions,
 ): Promise<Survey> {
   const tls = getPeerTls(settings);
-  const isMissing = (member: Survivor) => member.has === "unreported" && isAwaited(member);
+  const isMissing = (member: Survivor) => member.has === "unreported" && !without.includes(member.name);
   const startedMs = system().monotonicMs();
   let members = surveyed;
-  const endMs = startedMs + Math.min(timeoutMs, candidacyMs);
+  const endMs = startedMs + Math.min(waitMs, candidacyMs);
   const notes = new WaitNotes("the log positions of upstream members");
   while (members.some(isMissing) && system().monotonicMs() < endMs) {
     const names = members.filter(isMissing).map(({ shown }) => shown);

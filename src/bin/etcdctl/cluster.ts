@@ -3,11 +3,16 @@
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
-import { prepareGrow, prepareMove, prepareRemoval, prepareRestart } from "../../admin/cluster/commands.ts";
+import {
+  prepareGrow,
+  prepareMove,
+  prepareRecovery,
+  prepareRemoval,
+  prepareRestart,
+} from "../../admin/cluster/commands.ts";
 import { planTlsMove } from "../../admin/cluster/enable-tls.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
 import type { JoinFileOptions } from "../../admin/cluster/options.ts";
-import { planRecovery } from "../../admin/cluster/recover.ts";
 import { planRestartIfChanged } from "../../admin/cluster/restart-if-changed.ts";
 import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
 import { parseAddresses, parseHosts } from "../../admin/init/validate.ts";
@@ -125,7 +130,7 @@ export async function recover(invocation: CliInvocation): Promise<void> {
   if (args.length > 0) throw badArguments("cluster recover command accepts no arguments");
   const config = await loadCommandConfig(invocation);
   const settings = await readMemberSettings(flags.text("file"));
-  const task = await planRecovery(config, {
+  const task = await prepareRecovery(config, {
     ...readSharedOptions(invocation),
     settings,
     dataDir: flags.text("data-dir"),

@@ -51,7 +51,7 @@ export interface RevokeFormer {
 }
 
 /** This step needs a shared CA, and this machine's member must be running to send the revocation to the others. */
-export function revokeFormerStep({ names, machineId }: RevokeFormer, { options }: Pick<Context, "options">): Step {
+export function revokeFormerStep({ names, machineId }: RevokeFormer, { options }: Context): Step {
   return {
     text: `revoke the former certificates of ${names.join(", ")}`,
     async run(reporter) {
