@@ -21,6 +21,9 @@ import { findRelease, readMetrics } from "../server-metrics.ts";
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
 
+/** The timeout for what should already hold, such as the health of the cluster when a command begins. */
+export const initialCheckMs = 15_000;
+
 /** Transient errors: an election, or members connected for less than five seconds. */
 const transientError =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;

@@ -1,18 +1,22 @@
 // The guided commands, each with the evidence that it requires. All functions change nothing, and throw `AdminError`.
 
 import { pathExists } from "../../platform/host/index.ts";
+import { checkRecipients } from "../certs/ensure-certificate.ts";
 import { loadMachineId } from "../certs/machine-id.ts";
+import { hasCaIn, locateCa } from "../certs/paths.ts";
 import type { ConnectOptions } from "../connection.ts";
 import type { JoinPlan } from "../init/plan.ts";
 import { readMachineId } from "../init/secure-cluster.ts";
 import { known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
-import { ClusterAccess } from "./cluster-access.ts";
+import { ClusterAccess, initialCheckMs } from "./cluster-access.ts";
+import { listTargets, planTlsMove, type TlsMoveOptions } from "./enable-tls.ts";
 import { type GrowOptions, isAwaited, planGrow, selectMissing } from "./grow.ts";
 import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
 import { pathOf } from "./machine-files.ts";
 import { type MoveOptions, planMove } from "./move.ts";
 import { observeCluster } from "./observe-cluster.ts";
+import { findTlsRoute } from "./observe-tls.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
 import { locateRecoveryProgress, planRecovery, type RecoverOptions } from "./recover.ts";
@@ -23,9 +27,6 @@ import { locateRestartProgress } from "./restart-progress.ts";
 import type { RestarterOptions } from "./restarter.ts";
 import { findSourceAddress } from "./source-address.ts";
 import type { Task } from "./steps.ts";
-
-/** The timeout for what should already hold when a command begins. */
-export const initialCheckMs = 15_000;
 
 const healthy = { healthyWithinMs: initialCheckMs };
 
@@ -117,4 +118,20 @@ export async function prepareRecovery(connect: ConnectOptions, options: Options<
   // Only this member is contacted, because the other survivors still have the old membership.
   const clientOptions = { ...connect.clientOptions, endpoints: known(seen.survey).own.clientUrls };
   return prepareTask(plan, new ClusterAccess({ ...connect, clientOptions }), options);
+}
+
+export async function prepareTlsMove(connect: ConnectOptions, options: Options<TlsMoveOptions>): Promise<Task> {
+  const timeoutMs = Math.min(options.waitMs, initialCheckMs);
+  const route = await findTlsRoute(connect, { ...options, timeoutMs });
+  const access = new ClusterAccess(route?.hasSecurePeers ? route.secure : connect);
+  const seen = route && {
+    ...(await observeCluster(access, options, { members: { healthyWithinMs: timeoutMs }, peerTls: route.tls })),
+    route,
+    hasCa: await observe(options.caDirectory, async () => hasCaIn((await locateCa(options)).directory)),
+  };
+  const plan = planTlsMove(seen, options);
+  if (seen !== undefined && !options.finishes) {
+    await checkRecipients(listTargets(seen), { ...options, now: options.now(), host: seen.route.host });
+  }
+  return prepareTask(plan, access, options);
 }

@@ -8,267 +8,155 @@
 // At every point, each member listens at the peer URLs that the cluster has for it, so any member can restart. The plan
 // follows from what the members report, so a repeated command continues an interrupted one.
 
-import { readdir, readFile, rm } from "node:fs/promises";
-import { join } from "node:path";
-import { shellQuote, withTls } from "../../platform/base/index.ts";
-import { awaitShared } from "../certs/await-shared.ts";
-import { Ca } from "../certs/ca.ts";
-import { checkRecipients } from "../certs/ensure-certificate.ts";
-import { readMemberSettings } from "../certs/host-settings.ts";
-import { hasCaIn, locateCa } from "../certs/paths.ts";
-import type { ConnectOptions } from "../connection.ts";
-import { recordChange } from "../durable-changes.ts";
+import { canonicalHost, stripPort, urlHost } from "../../platform/address/index.ts";
+import { formatGoDuration, type PlainClient } from "../../platform/base/index.ts";
 import { AdminError } from "../error.ts";
+import type { Host } from "../init/plan.ts";
 import { checkMemberName } from "../init/validate.ts";
-import { queryTlsReport } from "../peer-queries.ts";
-import { pollUntil } from "../poll.ts";
-import type { Reporter } from "../reporter.ts";
-import { system } from "../system.ts";
-import { recordPeerUrls } from "./add-member.ts";
-import { readJoinFile, type TlsJoinFile, writeJoinFile } from "./join-file.ts";
-import { issueForMachines } from "./machine-certificates.ts";
-import { joinInstructions, pathOf } from "./machine-files.ts";
-import { createRestarter, expandCommand } from "./restarter.ts";
-import type { Step, Task } from "./steps.ts";
-import { memberTlsStep } from "./tls-from-file.ts";
-import {
-  checkMs,
-  describeClient,
-  formatNames,
-  isSecure,
-  listContacts,
-  listPlainProxies,
-  type MovingMember,
-  mergeClients,
-  surveyCluster,
-  type Target,
-  type TlsMoveOptions,
-  type TlsSurvey,
-  toTarget,
-} from "./tls-survey.ts";
+import { type Fact, known } from "../observe/fact.ts";
+import type { MemberReport } from "../observe/member-report.ts";
+import { formatNames } from "../observe/member-report.ts";
+import type { Delivery, Target } from "./actions/remote-tls.ts";
+import type { Observation } from "./observe-cluster.ts";
+import { isSecure, type MovingMember, type TlsRoute } from "./observe-tls.ts";
+import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
 
-/** `targets` are the other machines that the step waits for. */
-type MoveStep = Step & { readonly targets?: readonly Target[] };
+/** A proxy that no member has heard from for this long is not awaited. */
+const proxyGoneMs = 60_000;
 
-/** @throws {AdminError} */
-export async function planTlsMove(connect: ConnectOptions, options: TlsMoveOptions): Promise<Task> {
-  const survey = await surveyCluster(connect, options);
-  if (survey === undefined) {
-    return {
-      title: "the cluster requires TLS",
-      notes: [],
-      steps: [],
-      cleanUp: () => removeJoinFiles(options),
-      details: { isComplete: true, awaited: [], plainClients: [] },
-    };
+export interface TlsMoveOptions extends Delivery {
+  readonly finishes: boolean;
+}
+
+interface TlsObservation extends Observation {
+  readonly route: TlsRoute;
+  /** Whether this machine has a CA. */
+  readonly hasCa: Fact<boolean>;
+}
+
+/** @param seen - Undefined if the move is complete. @throws {AdminError} */
+export function planTlsMove(seen: TlsObservation | undefined, options: TlsMoveOptions): Plan {
+  const { finishes, outDirectory, waits } = options;
+  if (seen === undefined) {
+    const details = { isComplete: true, awaited: [], plainClients: [] };
+    return { ...nothingToDo("the cluster requires TLS"), details, removesJoinFilesIn: outDirectory };
   }
-  const { members } = survey;
+  const members = listOwnFirst(seen);
   const isPrepared = members.every(({ listeners, peerUrls }) => listeners !== "plain" && isSecure(peerUrls));
-  if (options.finishes && !isPrepared) throw new AdminError("run this command without --finish first");
-  const proxies = await listPlainProxies(survey);
-  const all = await (options.finishes ? planFinish(survey) : planPreparation(survey, proxies));
-  const last = options.waits ? undefined : all.find(({ targets }) => targets !== undefined);
+  if (finishes && !isPrepared) throw new AdminError("run this command without --finish first");
+  const all = finishes ? planFinish(seen, options) : planPreparation(seen, options);
+  const last = waits ? undefined : all.find((step) => step.kind === "change-remote-tls");
   const steps = last === undefined ? all : all.slice(0, all.indexOf(last) + 1);
   const plainClients = isPrepared ? mergeClients(members) : [];
   const next = "give the other clients certificates, and run this command with --finish";
   return {
-    title: steps.length === 0 ? "the members and proxies use TLS" : `${options.finishes ? "Require" : "Add"} TLS`,
+    title: steps.length === 0 ? "the members and proxies use TLS" : `${finishes ? "Require" : "Add"} TLS`,
     notes: [
       ...(members.filter(({ isLearner }) => !isLearner).length > 2
         ? []
         : ["writes are blocked while a member restarts"]),
-      ...plainClients.map((client) => describeClient(client, [...members.map(toTarget), ...proxies])),
-      options.finishes ? "clients without TLS lose access; etcdctl and backups on members switch by themselves" : next,
+      ...plainClients.map((client) => describeClient(client, listTargets(seen))),
+      finishes ? "clients without TLS lose access; etcdctl and backups on members switch by themselves" : next,
     ],
     steps,
-    cleanUp: async () => (last === undefined ? removeJoinFiles(options) : undefined),
     details: {
-      isComplete: options.finishes && last === undefined,
-      awaited: last?.targets?.map(({ name }) => name) ?? [],
+      isComplete: finishes && last === undefined,
+      awaited: last?.targets.map(({ name }) => name) ?? [],
       plainClients,
     },
+    ...(last === undefined && { removesJoinFilesIn: outDirectory }),
   };
 }
 
-async function planPreparation(survey: TlsSurvey, proxies: readonly Target[]): Promise<MoveStep[]> {
-  const { host, members, options } = survey;
-  const hasCa = await hasCaIn((await locateCa(options)).directory);
+/** This machine's member comes first, because its certificate is needed to verify the others. */
+function listOwnFirst({ listeners, members, route }: TlsObservation): MovingMember[] {
+  const isOwn = ({ id }: MemberReport): boolean => id.toString(16) === route.memberId;
+  if (members.isKnown && !members.value.some(isOwn)) {
+    throw new AdminError(`${route.host.name} is no member of the cluster at ${members.source}`);
+  }
+  return known(listeners).toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)));
+}
+
+function planPreparation(seen: TlsObservation, delivery: Delivery): PlannedStep[] {
+  const [members, hasCa, targets, { route }] = [listOwnFirst(seen), known(seen.hasCa), listTargets(seen), seen];
   const plain = members.filter(({ listeners }) => listeners === "plain");
   if (!hasCa && plain.length < members.length) {
     throw new AdminError(
       "some members serve TLS, and their CA is not here: continue on the machine where the move began",
     );
   }
-  const targets = [...members.map(toTarget), ...proxies];
   // The names come from the network, and become names of files.
   for (const [name, same] of Map.groupBy(targets, (target) => checkMemberName("a name", target.name))) {
     if (same.length > 1) throw new AdminError(`several machines are named ${name}: give each its own ETCD_NAME`);
   }
-  await checkRecipients(targets, { ...options, now: options.now(), host });
-  const issue: Step = {
-    text: `${hasCa ? "" : "create the CA, and "}issue the certificate of ${host.name}`,
-    async run() {
-      (await Ca.open(await locateCa(options), { now: options.now(), ifMissing: "create" })).close();
-      recordChange("the CA exists");
-      await issueForMachines(options, targets.slice(0, 1), true);
-      return undefined;
-    },
-  };
+  const steps: PlannedStep[] =
+    plain[0] === members[0] ? [{ kind: "issue-own-certificate", hasCa, own: targets[0]! }] : [];
+  steps.push(...plain.map((member) => planMember(seen, member, { change: "add", delivery })));
+  if (!members.every(({ peerUrls }) => isSecure(peerUrls))) {
+    steps.push({ kind: "verify-tls", members, route }, { kind: "secure-peer-urls", members, route });
+  }
+  const proxies = targets.filter(({ kind }) => kind === "proxy");
+  if (proxies.length > 0) {
+    const text = `move the proxies to TLS: ${proxies.map(({ name, address }) => `${name} (${address})`).join(", ")}`;
+    steps.push({ kind: "change-remote-tls", change: "proxy", text, targets: proxies, members, route, delivery });
+  }
+  return steps;
+}
+
+function planFinish(seen: TlsObservation, delivery: Delivery): PlannedStep[] {
+  const members = listOwnFirst(seen);
+  const left = members.filter(({ listeners }) => listeners !== "tls");
   return [
-    ...(plain.includes(members[0]!) ? [issue] : []),
-    ...(await Promise.all(plain.map((member) => memberStep(survey, member, "add")))),
-    ...(members.every(({ peerUrls }) => isSecure(peerUrls)) ? [] : [verifyStep(survey), peerUrlsStep(survey)]),
-    ...(proxies.length === 0 ? [] : [proxiesStep(survey, proxies)]),
+    { kind: "verify-tls", members, route: seen.route },
+    ...left.map((member) => planMember(seen, member, { change: "require", delivery })),
   ];
 }
 
-async function planFinish(survey: TlsSurvey): Promise<MoveStep[]> {
-  const left = survey.members.filter(({ listeners }) => listeners !== "tls");
-  return [verifyStep(survey), ...(await Promise.all(left.map((member) => memberStep(survey, member, "require"))))];
+function planMember(
+  seen: TlsObservation,
+  member: MovingMember,
+  { change, delivery }: { readonly change: "add" | "require"; readonly delivery: Delivery },
+): PlannedStep {
+  const [members, { route }] = [listOwnFirst(seen), seen];
+  if (member === members[0]) return { kind: "change-own-tls", change, member, members, route };
+  const text = `${change === "add" ? "add TLS to the ports of" : "require TLS at"} ${member.shown}`;
+  return { kind: "change-remote-tls", change, text, targets: [toTarget(member)], member, route, delivery };
 }
 
-async function memberStep(survey: TlsSurvey, member: MovingMember, change: "add" | "require"): Promise<MoveStep> {
-  const { access, members, options, tls } = survey;
-  const isDone = async (): Promise<true> => {
-    const report = await queryTlsReport(tls, member.peerUrls.map(withTls));
-    if (report?.listeners !== (change === "add" ? "both" : "tls")) throw new Error("it has not restarted yet");
-    await access.waitUntilHealthy(options.waitMs);
-    return true;
-  };
-  if (member !== members[0]) {
-    const text = `${change === "add" ? "add TLS to the ports of" : "require TLS at"} ${member.shown}`;
-    return remoteStep(survey, { text, change, targets: [toTarget(member)], isDone });
-  }
-  const restarter = await createRestarter(options);
-  const restart = (reporter: Reporter) => restarter.restart(member, reporter).then(() => undefined);
-  const { text, run } = await memberTlsStep(
-    { change, members, renews: (await locateCa(options)).isShared, restart },
-    options,
+/** The machines that get certificates: the members, and the proxies that have none yet. */
+export function listTargets(seen: TlsObservation): Target[] {
+  const members = listOwnFirst(seen).map(toTarget);
+  const proxies = [...known(seen.contacts).values()]
+    .filter(({ certificateEndMs, agoMs }) => certificateEndMs === undefined && agoMs < proxyGoneMs)
+    .map(({ name, remoteAddress }): Target => {
+      return { name, address: canonicalHost(stripPort(remoteAddress)), kind: "proxy", hosts: [], keepsHosts: false };
+    });
+  return [...members, ...proxies];
+}
+
+function toTarget({ name, clientUrls, peerUrls }: MemberReport): Target {
+  const hosts = [...new Set([...clientUrls, ...peerUrls].filter((url) => url.startsWith("http")).map(urlHost))];
+  return { name, address: urlHost(peerUrls[0]!), kind: "member", hosts, keepsHosts: true };
+}
+
+/** A loopback address stands for the member's own machine. */
+function mergeClients(members: readonly MovingMember[]): PlainClient[] {
+  const all = members.flatMap((member) =>
+    member.plainClients.map((client) => {
+      const address = canonicalHost(client.address);
+      return { ...client, address: address === "127.0.0.1" || address === "::1" ? toTarget(member).address : address };
+    }),
   );
-  return {
-    text,
-    stops: restarter.findUnit(member),
-    async run(reporter) {
-      await access.waitUntilHealthy(options.waitMs);
-      await run(reporter);
-      await pollUntil({ what: `${member.shown} to come back`, timeoutMs: options.waitMs, poll: isDone });
-      return undefined;
-    },
-  };
+  return [...Map.groupBy(all, ({ address }) => address)].map(([address, same]) => ({
+    address,
+    connections: same.reduce((sum, { connections }) => sum + connections, 0),
+    agoMs: Math.min(...same.map(({ agoMs }) => agoMs)),
+  }));
 }
 
-function proxiesStep(survey: TlsSurvey, targets: readonly Target[]): MoveStep {
-  const isDone = async (): Promise<true> => {
-    const contacts = await listContacts(survey);
-    const left = targets.filter(({ name }) => contacts.get(name)?.certificateEndMs === undefined);
-    if (left.length > 0) throw new Error(`no contact with a certificate from ${formatNames(left)}`);
-    return true;
-  };
-  return remoteStep(survey, {
-    text: `move the proxies to TLS: ${targets.map(({ name, address }) => `${name} (${address})`).join(", ")}`,
-    change: "proxy",
-    targets,
-    isDone,
-  });
-}
-
-function remoteStep(
-  { access, clusterId, endpoints, options }: TlsSurvey,
-  {
-    text,
-    change,
-    targets,
-    isDone,
-  }: Pick<TlsJoinFile, "change"> & {
-    readonly text: string;
-    readonly targets: readonly Target[];
-    isDone(): Promise<true>;
-  },
-): MoveStep {
-  return {
-    text,
-    targets,
-    async run(reporter) {
-      await access.waitUntilHealthy(options.waitMs);
-      const issued = change === "require" ? undefined : await issueForMachines(options, targets, false);
-      for (const target of targets) {
-        const { name, address } = target;
-        const certificates = { ...issued?.get(name)?.certificates, ...issued?.get(name)?.identities };
-        await writeJoinFile(pathOf(options, target), {
-          format: 3,
-          name,
-          address,
-          change,
-          clusterId,
-          endpoints,
-          certificates,
-        });
-        if (options.sshCommand === "") for (const line of joinInstructions(options, target)) reporter.info(line);
-        else await runRemotely(target, options);
-      }
-      if (!options.waits) return "then run this command again";
-      await pollUntil({ what: formatNames(targets), timeoutMs: options.waitMs, poll: isDone });
-      return undefined;
-    },
-  };
-}
-
-/** Once all machines have used their files, no copy of their keys needs to stay here. */
-async function removeJoinFiles({ caDirectory, outDirectory }: TlsMoveOptions): Promise<void> {
-  for (const name of await readdir(outDirectory).catch(() => [])) {
-    const path = join(outDirectory, name);
-    const file = name.endsWith(".join") ? await readJoinFile(path).catch(() => undefined) : undefined;
-    if (file?.format !== 3) continue;
-    for (const [copy, base64] of Object.entries(file.certificates)) {
-      const copyPath = join(caDirectory, file.change === "proxy" ? "proxies" : "members", file.name, "pki", copy);
-      if ((await readFile(copyPath, "base64").catch(() => "")) === base64) await rm(copyPath);
-    }
-    await rm(path);
-  }
-}
-
-async function runRemotely(target: Target, options: TlsMoveOptions): Promise<void> {
-  const { name, address: host } = target;
-  const ssh = expandCommand(options.sshCommand, { name, host, shown: name });
-  const command = `${ssh} etcdctl init --from /dev/stdin --yes <${shellQuote(pathOf(options, target))}`;
-  const end = await system().runChild(["/bin/sh", "-c", command], options.env, { isDiagnostic: true });
-  if (end.kind !== "succeeded") throw new AdminError(`"${command}" failed: ${end.text}`);
-  recordChange(`${name} has used its join file`);
-}
-
-function verifyStep({ members, options, secureAccess, tls }: TlsSurvey): Step {
-  const timeoutMs = Math.min(options.waitMs, checkMs);
-  const poll = async (): Promise<true> => {
-    for (const { name, peerUrls } of members) {
-      const { listeners = "plain", failures = [] } = (await queryTlsReport(tls, peerUrls.map(withTls))) ?? {};
-      if (listeners === "plain") throw new Error(`${name} has a port without TLS`);
-      if (failures.length > 0) throw new Error(`${name}: ${failures.join("; ")}; see the journal of the other side`);
-    }
-    return true;
-  };
-  return {
-    text: "verify the TLS listeners from every member",
-    async run() {
-      await pollUntil({ what: "the members to reach each other with TLS", timeoutMs, poll });
-      for (const { shown, endpoint } of await secureAccess.waitUntilHealthy(timeoutMs)) {
-        if (!isSecure([endpoint!])) throw new AdminError(`${shown} serves clients only without TLS`);
-      }
-      return undefined;
-    },
-  };
-}
-
-function peerUrlsStep({ members, options, secureAccess }: TlsSurvey): Step {
-  return {
-    text: "change the peer URLs to https",
-    async run(reporter) {
-      for (const member of members.filter(({ peerUrls }) => !isSecure(peerUrls))) {
-        await recordPeerUrls(secureAccess, member, [...new Set(member.peerUrls.map(withTls))]);
-      }
-      const ca = await Ca.open(await locateCa(options), { now: options.now() });
-      ca.close();
-      if (ca.place.isShared) await awaitShared(ca, await readMemberSettings(options.settingsFile), reporter);
-      return undefined;
-    },
-  };
+function describeClient({ address, connections, agoMs }: PlainClient, hosts: readonly Host[]): string {
+  const names = formatNames(hosts.filter((host) => host.address === address));
+  const who = names === "" ? address : `${address} (${names})`;
+  if (connections > 0) return `${who} has ${connections} connection${connections === 1 ? "" : "s"} without TLS`;
+  return `${who} was last connected without TLS ${formatGoDuration(Math.round(agoMs / 1_000) * 1_000)} ago`;
 }

@@ -7,13 +7,14 @@ import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
 import { type Fact, known } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
+import { formatNames } from "../observe/member-report.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
 import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
 import { addressSettings, type LocalMember, parsePort } from "./local-member.ts";
 import { toNewMember } from "./machine-files.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { formatNames, nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
+import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
 import { rejectDuringTlsMove } from "./tls-settings.ts";
 
 const loopbackHosts: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);

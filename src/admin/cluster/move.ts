@@ -4,13 +4,14 @@ import { includesUrl, isSameUrlList } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { known } from "../observe/fact.ts";
+import { formatNames } from "../observe/member-report.ts";
 import { toJoinPlan } from "./join-file.ts";
 import { addressSettings } from "./local-member.ts";
 import { joinInstructions } from "./machine-files.ts";
 import { buildMoves, orderMoves } from "./move-order.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { formatNames, nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
+import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
 import { rejectDuringTlsMove } from "./tls-settings.ts";
 
 export interface MoveOptions extends Pick<JoinFileOptions, "settingsFile" | "outDirectory"> {

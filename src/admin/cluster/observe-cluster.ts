@@ -2,6 +2,7 @@
 // carries the reason, and only a plan that depends on it fails.
 
 import { readFile } from "node:fs/promises";
+import type { ProxyContact } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { CaFile } from "../certs/ca-file.ts";
 import { listMachines, type Machine, queryUsage } from "../certs/machines.ts";
@@ -9,9 +10,11 @@ import { type CertPaths, locateCa } from "../certs/paths.ts";
 import { type Fact, known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { type Survey, type SurveyOptions, surveySurvivors } from "../observe/survivors.ts";
+import type { PeerTls } from "../peer-queries.ts";
 import type { ClusterAccess, ProcessInfo } from "./cluster-access.ts";
 import { type ListedProxy, listProxies } from "./list-proxies.ts";
 import { findLocalMember, type LocalMember } from "./local-member.ts";
+import { listContacts, type MovingMember, queryListeners } from "./observe-tls.ts";
 
 /** The evidence that a command requires for the member list. */
 type Evidence =
@@ -37,6 +40,10 @@ interface Facts {
   readonly processes: ReadonlyMap<bigint, Fact<ProcessInfo>>;
   /** Such as `3.7.0`. */
   readonly clusterVersion: string;
+  /** What the members listen with. */
+  readonly listeners: readonly MovingMember[];
+  /** The newest contact of each proxy, by its name. Unlike `proxies`, it needs a report from every member. */
+  readonly contacts: ReadonlyMap<string, ProxyContact>;
   /** The members and their logs according to the peer ports, which respond without a quorum. */
   readonly survey: Survey;
   /** The text of the file from which an interrupted run resumes, if there is one. */
@@ -45,11 +52,13 @@ interface Facts {
 
 export type Observation = { readonly [Name in keyof Facts]: Fact<Facts[Name]> };
 
+/** Only these facts are observed. */
 interface Needs {
   readonly members?: Evidence;
+  readonly facts?: readonly ("own" | "alive" | "alarms" | "ca" | "proxies" | "processes" | "clusterVersion")[];
   readonly survey?: SurveyOptions;
-  /** The other facts to observe. */
-  readonly facts?: readonly Exclude<keyof Facts, "members" | "survey" | "progress">[];
+  /** For `listeners` and `contacts`. */
+  readonly peerTls?: PeerTls;
   /** Is called once the members, and so the cluster ID, are known. */
   findProgressPath?(): string;
 }
@@ -59,33 +68,38 @@ interface Place extends CertPaths {
 }
 
 export async function observeCluster(access: ClusterAccess, place: Place, needs: Needs): Promise<Observation> {
-  const { members: evidence, facts = [], findProgressPath, survey } = needs;
   const { settingsFile } = place;
-  const ask = <T>(name: (typeof facts)[number], source: string, query: () => Promise<T>): Promise<Fact<T>> =>
-    facts.includes(name) ? observe(source, query) : skip(name);
-  const members = await (evidence
-    ? observe(access.endpoints.join(), () => listMembers(access, evidence))
-    : skip("members"));
-  const path = findProgressPath?.();
-  const own = await ask("own", settingsFile, async () => findLocalMember(settingsFile, known(members)));
+  const needed = new Set(needs.facts);
+  const [endpoints, peers] = [access.endpoints.join(", "), "the peer ports"];
+  const members = await ask(needs.members, endpoints, (evidence) => listMembers(access, evidence));
+  const own = await ask(needed.has("own"), settingsFile, () => findLocalMember(settingsFile, known(members)));
+  const progressPath = needs.findProgressPath?.();
   return {
     members,
     own,
-    alive: await ask("alive", "the leader's metrics", async () => access.selectAlive(known(members))),
-    alarms: await ask("alarms", "the cluster", async () => known(members) && access.listAlarms()),
-    ca: await ask("ca", "this machine's CA", async () => readCa(place, known(own))),
-    proxies: await ask("proxies", "the peer ports", async () => (await listProxies(known(members), place)).proxies),
-    processes: await ask("processes", "the members' metrics", async () => queryProcesses(access, known(members))),
-    clusterVersion: await ask("clusterVersion", "the first member", async () =>
+    alive: await ask(needed.has("alive"), "the leader's metrics", () => access.selectAlive(known(members))),
+    alarms: await ask(needed.has("alarms"), endpoints, () => known(members) && access.listAlarms()),
+    ca: await ask(needed.has("ca"), "this machine's CA", () => readCa(place, known(own))),
+    proxies: await ask(needed.has("proxies"), peers, async () => (await listProxies(known(members), place)).proxies),
+    processes: await ask(needed.has("processes"), "/metrics", () => queryProcesses(access, known(members))),
+    clusterVersion: await ask(needed.has("clusterVersion"), "/version", () =>
       access.clusterVersion(known(members)[0]!.endpoint!),
     ),
-    survey: await (survey ? observe("the peer ports", () => surveySurvivors(survey)) : skip("survey")),
-    progress: await (path === undefined ? skip("progress") : observe(path, () => readProgress(path))),
+    listeners: await ask(needs.peerTls, peers, (tls) => queryListeners(known(members), tls)),
+    contacts: await ask(needs.peerTls, peers, (tls) => listContacts(known(members), tls)),
+    survey: await ask(needs.survey, peers, surveySurvivors),
+    progress: await ask(progressPath, progressPath ?? "", readProgress),
   };
 }
 
-async function skip(name: keyof Facts): Promise<Fact<never>> {
-  return { isKnown: false, reason: new Error(`the command has not asked for the fact "${name}"`) };
+/** A fact that depends on an unknown one is unknown for the same reason. */
+async function ask<Need, T>(
+  need: Need | false | undefined,
+  source: string,
+  query: (need: Need) => Promise<T>,
+): Promise<Fact<T>> {
+  if (need) return observe(source, () => query(need));
+  return { isKnown: false, reason: new Error("the plan uses a fact that its command has not observed") };
 }
 
 function listMembers(access: ClusterAccess, evidence: Evidence): Promise<readonly MemberReport[]> {

@@ -7,6 +7,8 @@ import type { ForceNewCluster, WriteRecoveredCluster } from "./actions/force-new
 import type { AddSelf, PromoteSelf, StartSelf, WriteOwnSettings } from "./actions/join.ts";
 import type { MoveMember } from "./actions/move-member.ts";
 import type { ListenOnAddress, WriteMemberList } from "./actions/open-to-members.ts";
+import type { ChangeOwnTls, IssueOwnCertificate, SecurePeerUrls, VerifyTls } from "./actions/own-tls.ts";
+import type { ChangeRemoteTls } from "./actions/remote-tls.ts";
 import type { RemoveMember } from "./actions/remove-member.ts";
 import type { CompareData, RestartMember } from "./actions/restart-member.ts";
 import type { RevokeFormer, RevokeMachines } from "./actions/revoke.ts";
@@ -14,6 +16,11 @@ import type { WriteJoinFiles } from "./actions/write-join-files.ts";
 
 /** What to do, as data. The action of the same name says how. */
 export type PlannedStep =
+  | ChangeRemoteTls
+  | IssueOwnCertificate
+  | ChangeOwnTls
+  | VerifyTls
+  | SecurePeerUrls
   | DowngradeCluster
   | ForceNewCluster
   | WriteRecoveredCluster
@@ -44,15 +51,13 @@ export interface Plan {
    * effect. The file is removed after the last step.
    */
   readonly progress?: { readonly path: string; readonly text?: string | undefined };
+  /** A directory whose join files for TLS are removed after the last step. */
+  readonly removesJoinFilesIn?: string;
 }
 
 /** @param state - Completes "Nothing to do: ". */
 export function nothingToDo(state: string, ...notes: string[]): Plan {
   return { title: state, notes, steps: [] };
-}
-
-export function formatNames(all: readonly { readonly name: string }[]): string {
-  return all.map(({ name }) => name).join(", ");
 }
 
 /** A progress file in JSON. One that is damaged counts as missing. */

@@ -12,6 +12,8 @@ import { forceNewClusterStep, writeRecoveredClusterStep } from "./actions/force-
 import { addSelfStep, promoteSelfStep, startSelfStep, writeOwnSettingsStep } from "./actions/join.ts";
 import { moveMemberStep } from "./actions/move-member.ts";
 import { listenOnAddressStep, writeMemberListStep } from "./actions/open-to-members.ts";
+import { changeOwnTlsStep, issueOwnCertificateStep, securePeerUrlsStep, verifyTlsStep } from "./actions/own-tls.ts";
+import { changeRemoteTlsStep, removeJoinFiles } from "./actions/remote-tls.ts";
 import { removeMemberStep } from "./actions/remove-member.ts";
 import { compareDataStep, restartMemberStep } from "./actions/restart-member.ts";
 import { revokeFormerStep, revokeMachinesStep } from "./actions/revoke.ts";
@@ -24,7 +26,7 @@ import type { Task } from "./steps.ts";
 
 type Action<Planned> = (planned: Planned, context: Context) => NotedStep | Promise<NotedStep>;
 
-const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Planned> } = {
+const actions: { readonly [Kind in PlannedStep["kind"]]: Action<Extract<PlannedStep, { readonly kind: Kind }>> } = {
   "add-member": addMemberStep,
   "add-learner": addLearnerStep,
   "write-member-list": writeMemberListStep,
@@ -43,11 +45,16 @@ const actions: { readonly [Planned in PlannedStep as Planned["kind"]]: Action<Pl
   "force-new-cluster": forceNewClusterStep,
   "write-recovered-cluster": writeRecoveredClusterStep,
   "downgrade-cluster": downgradeClusterStep,
+  "issue-own-certificate": issueOwnCertificateStep,
+  "change-own-tls": changeOwnTlsStep,
+  "verify-tls": verifyTlsStep,
+  "secure-peer-urls": securePeerUrlsStep,
+  "change-remote-tls": changeRemoteTlsStep,
 };
 
 /** Changes nothing. @throws {AdminError} */
 export async function prepareTask(
-  { progress, ...plan }: Plan,
+  { progress, removesJoinFilesIn, ...plan }: Plan,
   access: ClusterAccess,
   options: LocalOptions & Partial<RestarterOptions>,
 ): Promise<Task> {
@@ -65,6 +72,7 @@ export async function prepareTask(
     steps,
     async cleanUp() {
       if (progress !== undefined) await rm(progress.path, { force: true });
+      if (removesJoinFilesIn !== undefined) await removeJoinFiles(removesJoinFilesIn, options.caDirectory);
     },
   };
 }

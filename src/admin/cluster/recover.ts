@@ -3,12 +3,13 @@
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import { AdminError } from "../error.ts";
 import { type Fact, known } from "../observe/fact.ts";
+import { formatNames } from "../observe/member-report.ts";
 import { isAhead, type LogEnd, listLiveMajority, type Survey, type Survivor } from "../observe/survivors.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
 import { toNewMember } from "./machine-files.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { formatNames, nothingToDo, type Plan, type PlannedStep, parseProgress } from "./plan.ts";
+import { nothingToDo, type Plan, type PlannedStep, parseProgress } from "./plan.ts";
 import { parseMinor } from "./versions.ts";
 
 /** What an interrupted recovery still has to do. */

@@ -4,11 +4,11 @@ import { includesUrl } from "../../platform/address/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
 import { type Fact, known } from "../observe/fact.ts";
-import { findLeader, listOutages, listProblems, type MemberReport } from "../observe/member-report.ts";
+import { findLeader, formatNames, listOutages, listProblems, type MemberReport } from "../observe/member-report.ts";
 import { hasStarted } from "./add-member.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { SetupChoices } from "./options.ts";
-import { formatNames, nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
+import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
 
 interface ReplaceOptions {
   /** The new member, which has the name of the one that it replaces. */

@@ -3,10 +3,11 @@
 import { AdminError, invalidArgument } from "../error.ts";
 import { known } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
+import { formatNames } from "../observe/member-report.ts";
 import type { RestartMember } from "./actions/restart-member.ts";
 import type { ProcessInfo } from "./cluster-access.ts";
 import type { Observation } from "./observe-cluster.ts";
-import { formatNames, type Plan, type PlannedStep } from "./plan.ts";
+import type { Plan, PlannedStep } from "./plan.ts";
 import { beginRestart, isRestarted, parseRestartProgress } from "./restart-progress.ts";
 import { validateVersionChange } from "./versions.ts";
 

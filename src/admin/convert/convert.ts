@@ -9,7 +9,7 @@ import { services } from "../../wire/protobuf/index.ts";
 import { resolveMemberSettings } from "../certs/host-settings.ts";
 import { compareData } from "../cluster/actions/restart-member.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
-import { initialCheckMs } from "../cluster/commands.ts";
+import { initialCheckMs } from "../cluster/cluster-access.ts";
 import { readDataIds } from "../cluster/local-member.ts";
 import type { TaskOptions } from "../cluster/options.ts";
 import { quorumLossNotes } from "../cluster/restart.ts";

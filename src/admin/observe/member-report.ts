@@ -61,3 +61,7 @@ export function listProblems(members: readonly MemberReport[], alarms: readonly 
     .filter(({ behind }) => behind > entriesBehindMax)
     .map(({ shown, behind }) => `${shown} is ${behind} log entries behind`);
 }
+
+export function formatNames(all: readonly { readonly name: string }[]): string {
+  return all.map(({ name }) => name).join(", ");
+}

@@ -9,8 +9,8 @@ import {
   prepareRecovery,
   prepareRemoval,
   prepareRestart,
+  prepareTlsMove,
 } from "../../admin/cluster/commands.ts";
-import { planTlsMove } from "../../admin/cluster/enable-tls.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
 import type { JoinFileOptions } from "../../admin/cluster/options.ts";
 import { planRestartIfChanged } from "../../admin/cluster/restart-if-changed.ts";
@@ -116,7 +116,7 @@ export async function move(invocation: CliInvocation): Promise<void> {
 export async function enableTls(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("cluster enable-tls command accepts no arguments");
-  const task = await planTlsMove(await loadCommandConfig(invocation, { includesOthers: true }), {
+  const task = await prepareTlsMove(await loadCommandConfig(invocation, { includesOthers: true }), {
     ...readSharedOptions(invocation),
     finishes: flags.bool("finish"),
     waits: !flags.bool("no-wait"),

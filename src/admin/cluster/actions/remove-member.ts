@@ -1,10 +1,8 @@
 import { findLeader, type MemberReport } from "../../observe/member-report.ts";
 import { removeMember } from "../add-member.ts";
+import { initialCheckMs } from "../cluster-access.ts";
 import type { Step } from "../steps.ts";
 import type { Context } from "./context.ts";
-
-/** The timeout is short because the members that stay should already be healthy. */
-const healthCheckMs = 15_000;
 
 export interface RemoveMember {
   readonly kind: "remove-member";
@@ -19,7 +17,7 @@ export function removeMemberStep({ member, requires, text }: RemoveMember, { acc
     text,
     async run() {
       if (requires === "healthy-voters") {
-        const members = await access.waitUntilHealthy(healthCheckMs, ({ isLearner }) => isLearner);
+        const members = await access.waitUntilHealthy(initialCheckMs, ({ isLearner }) => isLearner);
         if (findLeader(members)?.id === member.id) await access.transferLeadership(member, members);
       }
       await removeMember(access, member);

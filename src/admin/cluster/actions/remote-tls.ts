@@ -1,0 +1,100 @@
+// The steps of `cluster enable-tls` that other machines carry out, with a join file each.
+
+import { readdir, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { shellQuote } from "../../../platform/base/index.ts";
+import { recordChange } from "../../durable-changes.ts";
+import { AdminError } from "../../error.ts";
+import type { Host } from "../../init/plan.ts";
+import { formatNames } from "../../observe/member-report.ts";
+import { pollUntil } from "../../poll.ts";
+import type { Environment } from "../../run-child.ts";
+import { system } from "../../system.ts";
+import { readJoinFile, writeJoinFile } from "../join-file.ts";
+import { issueForMachines, type Machine } from "../machine-certificates.ts";
+import { joinInstructions, pathOf } from "../machine-files.ts";
+import { listContacts, type MovingMember, type TlsRoute } from "../observe-tls.ts";
+import type { JoinFileOptions } from "../options.ts";
+import { expandCommand } from "../restarter.ts";
+import type { Step } from "../steps.ts";
+import type { Context } from "./context.ts";
+import { checkChanged, type MemberTlsChange } from "./own-tls.ts";
+
+export type Target = Machine & Host;
+
+/** How the join files reach their machines. */
+export interface Delivery extends Pick<JoinFileOptions, "outDirectory"> {
+  /** If false, the plan ends with the first step that needs another machine. */
+  readonly waits: boolean;
+  /** A shell command that runs its arguments on `{host}`; empty if the operator copies the join files. */
+  readonly sshCommand: string;
+}
+
+interface ProxiesTlsChange {
+  readonly change: "proxy";
+  /** The members, which report when the proxies have connected with certificates. */
+  readonly members: readonly MovingMember[];
+  readonly route: TlsRoute;
+}
+
+export type ChangeRemoteTls = (MemberTlsChange | ProxiesTlsChange) & {
+  readonly kind: "change-remote-tls";
+  readonly text: string;
+  readonly targets: readonly Target[];
+  readonly delivery: Delivery;
+};
+
+export function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Context): Step {
+  const { access, options } = context;
+  const { change, delivery, route, targets, text } = planned;
+  const [{ clusterId }, { endpoints }] = [route, route.secure.clientOptions];
+  const poll = () => (planned.change === "proxy" ? checkProxies(planned, targets) : checkChanged(planned, context));
+  return {
+    text,
+    async run(reporter) {
+      await access.waitUntilHealthy(options.waitMs);
+      const issued = change === "require" ? undefined : await issueForMachines(options, targets, false);
+      for (const target of targets) {
+        const { name, address } = target;
+        const certificates = { ...issued?.get(name)?.certificates, ...issued?.get(name)?.identities };
+        const file = { format: 3, name, address, change, clusterId, endpoints, certificates } as const;
+        await writeJoinFile(pathOf(delivery, target), file);
+        if (delivery.sshCommand === "") for (const line of joinInstructions(delivery, target)) reporter.info(line);
+        else await runRemotely(target, delivery, options.env);
+      }
+      if (!delivery.waits) return "then run this command again";
+      await pollUntil({ what: formatNames(targets), timeoutMs: options.waitMs, poll });
+      return undefined;
+    },
+  };
+}
+
+async function checkProxies({ members, route }: ProxiesTlsChange, targets: readonly Target[]): Promise<true> {
+  const contacts = await listContacts(members, route.tls);
+  const left = targets.filter(({ name }) => contacts.get(name)?.certificateEndMs === undefined);
+  if (left.length > 0) throw new Error(`no contact with a certificate from ${formatNames(left)}`);
+  return true;
+}
+
+async function runRemotely(target: Target, delivery: Delivery, env: Environment): Promise<void> {
+  const { name, address: host } = target;
+  const ssh = expandCommand(delivery.sshCommand, { name, host, shown: name });
+  const command = `${ssh} etcdctl init --from /dev/stdin --yes <${shellQuote(pathOf(delivery, target))}`;
+  const end = await system().runChild(["/bin/sh", "-c", command], env, { isDiagnostic: true });
+  if (end.kind !== "succeeded") throw new AdminError(`"${command}" failed: ${end.text}`);
+  recordChange(`${name} has used its join file`);
+}
+
+/** Once all machines have used their files, no copy of their keys needs to stay here. */
+export async function removeJoinFiles(outDirectory: string, caDirectory: string): Promise<void> {
+  for (const name of await readdir(outDirectory).catch(() => [])) {
+    const path = join(outDirectory, name);
+    const file = name.endsWith(".join") ? await readJoinFile(path).catch(() => undefined) : undefined;
+    if (file?.format !== 3) continue;
+    for (const [copy, base64] of Object.entries(file.certificates)) {
+      const copyPath = join(caDirectory, file.change === "proxy" ? "proxies" : "members", file.name, "pki", copy);
+      if ((await readFile(copyPath, "base64").catch(() => "")) === base64) await rm(copyPath);
+    }
+    await rm(path);
+  }
+}
