@@ -7,7 +7,7 @@ import {
   type UnaryCaller,
   withRealMembers,
 } from "../../client/light/index.ts";
-import { judgeHashes } from "../../platform/base/index.ts";
+import { etcdErrors, judgeHashes } from "../../platform/base/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -18,6 +18,7 @@ import { describeMember, findLeader, listOutages, listProblems, type MemberRepor
 import { pollUntil } from "../poll.ts";
 import { findRelease, readMetrics } from "../server-metrics.ts";
 
+const { Authenticate } = services["etcdserverpb.Auth"];
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
 
@@ -74,10 +75,6 @@ export class ClusterAccess {
     let last: ClientError | undefined;
     for (const endpoint of this.#endpoints) {
       try {
-        // The response to a change would show too late that the endpoint belongs to another cluster.
-        if (this.#clusterId !== undefined && method.path !== MemberList.path) {
-          await this.callAt(endpoint, MemberList, MemberList.request.create());
-        }
         return await this.callAt(endpoint, method, request);
       } catch (error) {
         if (!(error instanceof ClientError && error.isTransient)) throw error;
@@ -87,16 +84,29 @@ export class ClusterAccess {
     throw last;
   }
 
-  async callAt<Request, Response>(
+  callAt<Request, Response>(
     endpoint: string,
     method: MethodDescriptor<Request, Response>,
     request: Request,
   ): Promise<Response> {
-    const work = (caller: UnaryCaller) => caller.unary(method, request, withRealMembers(this.#connect.options));
-    const response = await withEndpoint(this.#connect, endpoint, work);
+    return withEndpoint(this.#connect, endpoint, async (caller) => {
+      // The response to a change would show too late that the endpoint belongs to another cluster.
+      if (this.#clusterId !== undefined && method.path !== MemberList.path && method.path !== Status.path) {
+        await this.#send(caller, MemberList, MemberList.request.create());
+      }
+      return this.#send(caller, method, request);
+    });
+  }
+
+  async #send<Request, Response>(
+    caller: UnaryCaller,
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const response = await caller.unary(method, request, withRealMembers(this.#connect.options));
     const clusterId = (response as { readonly header?: etcdserverpb.ResponseHeader }).header?.clusterId;
     if (!clusterId || clusterId === (this.#clusterId ?? clusterId)) return response;
-    const message = `${endpoint} belongs to another cluster, ${clusterId.toString(16)}`;
+    const message = `${caller.endpoints[0]} belongs to another cluster, ${clusterId.toString(16)}`;
     throw new ClientError({ code: StatusCode.unavailable, message });
   }
 
@@ -176,12 +186,27 @@ export class ClusterAccess {
   async #getStatus(endpoint: string): Promise<Seen> {
     try {
       const request = etcdserverpb.StatusRequest.create();
-      const status = await this.callAt(endpoint, Status, request);
+      const status = await this.callAt(endpoint, Status, request).catch(async (error: unknown) => {
+        if (!(error instanceof ClientError && error.isFromLearner)) throw error;
+        return withEndpoint(await this.#logInAtVoter(), endpoint, (caller) => this.#send(caller, Status, request));
+      });
       return { endpoint, status, failure: undefined };
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       return { endpoint: undefined, status: undefined, failure: formatUpstreamError(error) };
     }
+  }
+
+  /** A learner rejects logins, but accepts the token of another member. @throws {ClientError} */
+  async #logInAtVoter(): Promise<ConnectOptions> {
+    const { credentials } = this.#connect.clientOptions;
+    if (credentials === undefined || !("user" in credentials)) return this.#connect;
+    const request = etcdserverpb.AuthenticateRequest.create({ name: credentials.user, password: credentials.password });
+    const { token } = await this.call(Authenticate, request).catch((error: Error) => {
+      if (error.message !== etcdErrors.AuthNotEnabled.message) throw error;
+      return { token: "" };
+    });
+    return { ...this.#connect, clientOptions: { ...this.#connect.clientOptions, credentials: { token } } };
   }
 
   /** @throws {Error} if the member does not report these facts */
