@@ -56,13 +56,12 @@ export function planRecovery(seen: RecoverObservation, options: RecoverOptions):
   const title = `Recover the cluster from ${own.shown}, which has revision ${state.revision}`;
   const path = locateRecoveryProgress(settingsFile);
   const begun = parseProgress<RecoveryState>(known(seen.progress));
-  // After its restart, this member is either the only member or in a cluster that has a leader again.
-  if (begun !== undefined && (members.length === 1 || state.leader !== "0")) {
+  if (begun !== undefined && hasTakenEffect(begun, survey)) {
     const steps = planRejoining(seen, begun, options);
     return { title, notes: ["resuming an interrupted recovery"], steps, progress: { path } };
   }
   if (state.leader !== "0" && members.every(({ has }) => has !== "lost")) {
-    return nothingToDo("the cluster has a leader, and all its members respond");
+    return { ...nothingToDo("the cluster has a leader, and all its members respond"), progress: { path } };
   }
   const majority = listLiveMajority(members);
   if (majority !== undefined) {
@@ -80,6 +79,14 @@ export function planRecovery(seen: RecoverObservation, options: RecoverOptions):
     steps: [{ kind: "force-new-cluster", member: own, settings }, ...planRejoining(seen, next, options)],
     progress: { path, text: JSON.stringify(next) },
   };
+}
+
+/**
+ * After its restart, this member is either the only member or in a cluster that has a leader again. If that cluster
+ * still has a member that was to be removed, its quorum has returned before the restart.
+ */
+function hasTakenEffect({ removed = [] }: RecoveryState, { members, state }: Survey): boolean {
+  return members.length === 1 || (state.leader !== "0" && !members.some(({ name }) => removed.includes(name)));
 }
 
 /** The steps after the survivor has become a cluster of its own. */
