@@ -12,6 +12,7 @@ import { buildMoves, orderMoves } from "./move-order.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
+import { quorumLossNotes } from "./restart.ts";
 import { rejectDuringTlsMove } from "./tls-settings.ts";
 
 export interface MoveOptions extends Pick<JoinFileOptions, "settingsFile" | "outDirectory"> {
@@ -51,7 +52,7 @@ export function planMove(seen: Observation, options: MoveOptions): Plan {
   }
   return {
     title: `Move ${moves.length} of ${members.length} members to new addresses, one at a time`,
-    notes: ["each machine must already have its new address"],
+    notes: ["each machine must already have its new address", ...quorumLossNotes(members)],
     steps,
   };
 }

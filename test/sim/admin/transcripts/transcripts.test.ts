@@ -4,8 +4,18 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { commands, recordingOf, transcribe } from "./transcribe.ts";
 
+/** Where release 1.3 was wrong. */
+const corrections: Readonly<Record<string, (recorded: string) => string>> = {
+  move: (recorded) =>
+    recorded.replace(
+      /^Move 1 of 2 .*?its new address\n/ms,
+      "$&Note: with 2 voting members, writes are blocked during each restart\n",
+    ),
+};
+
 for (const command of commands) {
   test(`${command} prints and does what it did in release 1.3`, async () => {
-    assert.equal(await transcribe(command), readFileSync(recordingOf(command), "utf8"));
+    const correct = corrections[command] ?? String;
+    assert.equal(await transcribe(command), correct(readFileSync(recordingOf(command), "utf8")));
   });
 }
