@@ -51,7 +51,7 @@ export function planRemoval(seen: Observation, options: RemoveOptions): Plan {
     title: removed.length > 0 ? `Remove ${removed.join(", ")} from the cluster` : nothing,
     notes: [...describeLeftovers(present, machines), ...(leaving.length > 0 ? describeTolerance(staying) : [])],
     steps: [
-      ...leaving.map(toRemoval),
+      ...leaving.map((member) => toRemoval(member, isDeadOnly)),
       ...(machines.length === 0 ? [] : [{ kind: "revoke-machines", ids: machines.map(({ id }) => id) } as const]),
     ],
     details: { removed, running: removed.filter((name) => running.some((one) => one.name === name)) },
@@ -84,12 +84,13 @@ function describeTolerance(staying: readonly MemberReport[]): string[] {
   return voters > 2 ? [] : ["with fewer than three voting members, the failure of one stops the cluster"];
 }
 
-function toRemoval(member: MemberReport): PlannedStep {
+function toRemoval(member: MemberReport, isDeadOnly: boolean): PlannedStep {
   const text = `remove the ${isUp(member) ? "" : "dead "}member ${member.shown}`;
+  const otherwise = isDeadOnly ? "dead" : "quorum";
   return {
     kind: "remove-member",
     text,
     member,
-    requires: isUp(member) && !member.isLearner ? "healthy-voters" : "nothing",
+    requires: isUp(member) && !member.isLearner ? "healthy-voters" : otherwise,
   };
 }

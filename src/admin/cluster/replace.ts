@@ -60,7 +60,7 @@ export function planReplacement(seen: ReplaceObservation, { choices, plan, setti
   const steps: PlannedStep[] = [];
   if (dead !== undefined) {
     const text = `remove the dead member ${dead.shown} from the cluster`;
-    steps.push({ kind: "remove-member", text, member: dead, requires: "nothing" });
+    steps.push({ kind: "remove-member", text, member: dead, requires: "dead" });
   }
   if (successor === undefined || !hasStarted(successor)) {
     steps.push({ kind: "add-self", ...joining }, { kind: "write-own-settings", ...joining, others, choices });
