@@ -173,7 +173,10 @@ export async function findLocalMember(
     ({ host, name }) =>
       name !== member.name && settings.members.some((other) => other.name === name && other.hosts.includes(host)),
   );
-  return isListed || knowsOthers ? { member, settings } : undefined;
+  if (isListed || knowsOthers) return { member, settings };
+  // A single member has no others.
+  const ids = await readDataIds(settings.settings.dataDir, settingsFile);
+  return ids?.memberId === member.id.toString(16) ? { member, settings } : undefined;
 }
 
 export function parsePort(address: string): number {
