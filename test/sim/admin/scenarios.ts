@@ -94,16 +94,34 @@ const replace: Scenario = async (story) => {
   checkRevoked(story, [serialNumber]);
 };
 
-const replaceLiveMember: Scenario = async (story) => {
-  const { site } = story;
+/** The member is alive from the start, or comes back while the operator reads the plan. */
+const removeLiveMember: Scenario = async (story) => {
+  const { site, operator } = story;
   const hosts = await story.begin({ size: 3, isSecure: false });
-  const [alive, id] = [hosts[2]!, hosts[2]!.memberId];
+  const [own, other, alive] = hosts as [Host, Host, Host];
+  const command = pick(site.random, ["replace", "replace", "remove --dead-only", "remove"]);
+  const returns = command !== "replace" || chance(site.random, 400);
+  site.count(`${command} of a member that ${returns ? "returns" : "is alive"}`);
   alive.rejectsClients = chance(site.random, 700);
-  const host = site.addHost(alive.name, addressOf(11));
-  const { lines } = await story.operator.run(host, [...replaceArgs(story, host), ...story.login]);
-  const isKept = hosts[0].members.some((member) => member.id === id);
-  site.check(isKept && /is alive/.test(lines.join()), "a live member is not replaced", site.mask(lines.join("\n")));
+  if (returns) alive.crash();
+  await site.loop.sleep(6_000);
+  const confirm = async (): Promise<void> => {
+    if (!returns) return;
+    alive.start();
+    await awaitHealthy(site, hosts);
+    // Any member may be removed, as long as the cluster keeps its quorum.
+    if (command === "remove") other.crash();
+    await site.loop.sleep(6_000);
+  };
+  operator.observers = [{ confirm }];
+  const host = command === "replace" ? site.addHost(alive.name, addressOf(11)) : own;
+  const args = host === own ? ["cluster", ...command.split(" "), alive.name] : replaceArgs(story, host);
+  const { lines } = await operator.run(host, [...args, ...story.login]);
+  const isKept = own.members.some(({ id }) => id === alive.memberId);
+  const isRefused = (returns ? /has come back|needs it/ : /is alive/).test(lines.at(-1)!);
+  site.check(isKept && isRefused, "a live member is not taken for dead", site.mask(lines.join("\n")));
   alive.rejectsClients = false;
+  other.start();
 };
 
 const move: Scenario = async (story) => {
@@ -224,5 +242,5 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ["restart", restart],
   ["recover", recover],
   ["enable-tls", enableTls],
-  ["refusals", (story) => pick(story.site.random, [replaceLiveMember, abandonRecovery])(story)],
+  ["refusals", (story) => pick(story.site.random, [removeLiveMember, removeLiveMember, abandonRecovery])(story)],
 ];

@@ -1,4 +1,4 @@
-import { decodePayload } from "../../../src/server/core/index.ts";
+import { decodePayload, type Member } from "../../../src/server/core/index.ts";
 import { deleteOf, putOf, rangeOf } from "../../support/history/messages.ts";
 import { SimulationFailure } from "../cluster/failure.ts";
 import { chance } from "../world/dice.ts";
@@ -6,8 +6,10 @@ import type { Machine } from "../world/machine.ts";
 import type { Site } from "./site.ts";
 
 const anything = "any value";
-/** It applies if a run enables authentication. */
-const root = { user: "root", revision: 1_000 };
+
+function identify({ users }: Member) {
+  return users.isAuthEnabled ? users.identify({ token: undefined, commonName: () => "root" }) : undefined;
+}
 
 type LedgerDeps = Pick<Site, "random" | "plan" | "connection">;
 
@@ -43,8 +45,9 @@ export class Ledger {
     this.operations++;
     const response = await connection.call(machine, async (member) => {
       this.#historyOf(key).push(write);
-      if (value === undefined) await member.kv.deleteRange(deleteOf({ kind: "delete", key, end: "" }), root);
-      else await member.kv.put(putOf({ kind: "put", key, value, lease: 0n }), root);
+      if (value === undefined)
+        await member.kv.deleteRange(deleteOf({ kind: "delete", key, end: "" }), identify(member));
+      else await member.kv.put(putOf({ kind: "put", key, value, lease: 0n }), identify(member));
       return member.raft.committedIndex;
     });
     if (response.kind === "answered") write.acknowledgedAt = response.result;
@@ -55,8 +58,8 @@ export class Ledger {
   async read(machine: Machine, key: string): Promise<boolean> {
     const request = rangeOf({ kind: "range", key, end: "", revision: 0, serializable: false });
     this.operations++;
-    const response = await this.#site.connection.call(machine, async ({ kv }) => {
-      const [payload] = (await kv.range(request, root)).payloads;
+    const response = await this.#site.connection.call(machine, async (member) => {
+      const [payload] = (await member.kv.range(request, identify(member))).payloads;
       return payload && decodePayload(payload).value.toString();
     });
     if (response.kind !== "answered") return false;

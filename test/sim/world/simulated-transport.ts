@@ -57,8 +57,9 @@ export class SimulatedTransport implements PeerTransport {
         this.#send(id, (other) => other.leaseTimeToLive(lease)),
         signal,
       ),
-    promote: async (id, learnerId) => {
-      await this.#send(id, (other) => other.promote(learnerId));
+    // Without a token, the caller has used a certificate, and so have the members.
+    promote: async (id, learnerId, token) => {
+      await this.#send(id, (other) => other.promote(learnerId, { isMember: token === undefined, token }));
     },
     hashKv: (id, revision) => this.#send(id, (other) => other.hashKv(revision)),
   };
