@@ -38,6 +38,7 @@ async function runSeeds(mutant: Mutant, seeds: readonly string[]): Promise<Verdi
       ? ["test/sim/replicas/run.ts", "--minutes", "Infinity"]
       : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
   if (mutant.simulation === "proxies" || mutant.simulation === "forwarding") simulation.push(`--${mutant.simulation}`);
+  if (mutant.simulation === "admin") simulation.push("--admin", "--scenario", mutant.scenario!);
   const program = mutant.script === undefined ? [...simulation, ...seeds] : ["--test-reporter=tap", mutant.script];
   const run = ["--import", "./test/sim/mutants/load-mutant.ts", ...program];
   const env = { ...process.env, MUTANT: mutant.name };

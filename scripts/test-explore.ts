@@ -60,6 +60,7 @@ const simulations = [
   simulate("sim", [...clusterRuns, "--disaster"]),
   simulate("sim", [...clusterRuns, "--proxies"]),
   simulate("sim", ["--runs", "200", "--forwarding"]),
+  simulate("sim", ["--runs", "16", "--admin"]),
   simulate("sim:replicas", ["--minutes", "0.25"]),
 ];
 const seededFiles = (): string[] => findTestFiles(root).filter((path) => isExplored(root, path));

@@ -1,6 +1,6 @@
 // `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--damage | --disaster | --proxies |
-// --forwarding | --admin] [--trace]`: clusters in simulated time, one for each seed from the given one on. The same seed
-// repeats a run exactly. Exit 1 with the seed, the failed check and the end of the trace.
+// --forwarding | --admin [--scenario grow]] [--trace]`: clusters in simulated time, one for each seed from the given
+// one on. The same seed repeats a run exactly. Exit 1 with the seed, the failed check and the end of the trace.
 
 import { parseArgs } from "node:util";
 import { AdminRun } from "./admin/admin-run.ts";
@@ -20,6 +20,7 @@ const { values } = parseArgs({
     proxies: { type: "boolean", default: false },
     forwarding: { type: "boolean", default: false },
     admin: { type: "boolean", default: false },
+    scenario: { type: "string" },
     trace: { type: "boolean", default: false },
     "until-failure": { type: "boolean", default: false },
   },
@@ -33,8 +34,8 @@ const reports: RunReport[] = [];
 for (let run = 0; run < Number(values.runs); run++) {
   const seed = firstSeed + run;
   const print = values.trace ? { print: (line: string) => console.log(line) } : {};
-  const cluster = new Simulation({ seed, minutes: Number(values.minutes), damagesData: values.damage, ...print });
-  const report = await cluster.run();
+  const options = { seed, minutes: Number(values.minutes), damagesData: values.damage, scenario: values.scenario };
+  const report = await new Simulation({ ...options, ...print }).run();
   reports.push(report);
   if (report.failure === undefined) continue;
   console.error(describeFailure(report));

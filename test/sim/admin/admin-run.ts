@@ -1,13 +1,13 @@
 import { asFailure } from "../cluster/failure.ts";
 import type { RunOptions, RunReport } from "../cluster/simulated-cluster.ts";
-import type { Program } from "./command.ts";
 import { scenarios } from "./scenarios.ts";
 import { Site } from "./site.ts";
-import { Story } from "./story.ts";
+import { type FormerRelease, Story } from "./story.ts";
 
 interface AdminRunOptions extends Pick<RunOptions, "seed" | "print"> {
-  /** See `Story`. */
-  readonly formerProgram?: Program;
+  /** By default, the seed selects it. */
+  readonly scenario?: string | undefined;
+  readonly former?: FormerRelease;
 }
 
 /** One guided command against real members, with interruptions and faults. See docs/testing/simulation.md. */
@@ -19,14 +19,16 @@ export class AdminRun {
   }
 
   async run(): Promise<RunReport> {
-    const { seed, print, formerProgram } = this.#options;
+    const { seed, print, former } = this.#options;
+    const names = Object.keys(scenarios);
+    const { scenario: name = names[seed % names.length]! } = this.#options;
+    if (!names.includes(name)) throw new Error(`Cannot find the scenario ${name}: expected one of ${names.join(", ")}`);
     const site = new Site(seed, print);
-    const story = new Story(site, formerProgram);
-    const [name, scenario] = scenarios[seed % scenarios.length]!;
+    const story = new Story(site, former);
     site.count(`scenario ${name}`);
     const failure = await site
       .run(async () => {
-        await scenario(story);
+        await scenarios[name]!(story);
         await story.checkEnd();
       })
       .then(() => undefined, asFailure);

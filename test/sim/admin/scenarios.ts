@@ -155,7 +155,7 @@ const recoverArgs = (story: Story, host: Host): string[] => {
 };
 
 const recover: Scenario = async (story) => {
-  const { site, operator, ledger } = story;
+  const { site, ledger } = story;
   const hosts = await begin(story, [2, 3, 4, 4, 5, 5]);
   const survivors = pickSome(site.random, hosts, Math.floor(hosts.length / 2));
   const lost = hosts.filter((host) => !survivors.includes(host));
@@ -176,7 +176,7 @@ const recover: Scenario = async (story) => {
   await site.until(() => survivors.every(({ member }) => member !== undefined));
   // A survivor that is down meanwhile is announced as lost, with the writes that only it has.
   let announced = "";
-  operator.observers[2] = {
+  story.reader = {
     printed(line) {
       announced = /their old data: (.*)/.exec(line)?.[1] ?? announced;
     },
@@ -234,13 +234,8 @@ const enableTls: Scenario = async (story) => {
 };
 
 /** A seed selects the scenario by its remainder, so that consecutive seeds cover all of them. */
-export const scenarios: readonly (readonly [string, Scenario])[] = [
-  ["remove", remove],
-  ["grow", grow],
-  ["replace", replace],
-  ["move", move],
-  ["restart", restart],
-  ["recover", recover],
-  ["enable-tls", enableTls],
-  ["refusals", (story) => pick(story.site.random, [removeLiveMember, removeLiveMember, abandonRecovery])(story)],
-];
+export const scenarios: Readonly<Record<string, Scenario>> = {
+  ...{ remove, grow, replace, move, restart, recover },
+  "enable-tls": enableTls,
+  refusals: (story) => pick(story.site.random, [removeLiveMember, removeLiveMember, abandonRecovery])(story),
+};

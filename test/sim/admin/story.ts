@@ -6,7 +6,7 @@ import type { Outcome, Program } from "./command.ts";
 import { Faults } from "./faults.ts";
 import { listChanged, readFiles } from "./files.ts";
 import type { Host } from "./host.ts";
-import { Operator } from "./operator.ts";
+import { type Observer, Operator } from "./operator.ts";
 import { Safety } from "./safety.ts";
 import { readCa } from "./shared-ca.ts";
 import type { Site } from "./site.ts";
@@ -14,6 +14,13 @@ import { loadCertificate } from "./tls.ts";
 
 /** Above the number of points at which a command and its helpers can be killed. */
 const attemptsMax = 200;
+
+/** A release that runs the commands, without other faults, until it is killed. The current source then goes on. */
+export interface FormerRelease {
+  readonly program: Program;
+  /** It is killed at this point of the story, counted from 1. */
+  readonly point: number;
+}
 
 /** A cluster under writes, and an operator who repeats a command until it succeeds. */
 export class Story {
@@ -23,23 +30,23 @@ export class Story {
   readonly ledger: Ledger;
   /** The machines that are meant to be members. */
   members: Host[] = [];
-  /** The runs of the last command. */
-  outcomes: Outcome[] = [];
   isSecure = false;
   isWriting = true;
+  /** Reads the plans of the main command. */
+  reader: Observer | undefined;
   #hasUsers = false;
   #safety!: Safety;
   #stranger: Host | undefined;
-  readonly #formerProgram: Program | undefined;
+  #former: FormerRelease | undefined;
+  #points = 0;
 
-  /** @param formerProgram - Begins each command, until the first interruption. */
-  constructor(site: Site, formerProgram?: Program) {
+  constructor(site: Site, former?: FormerRelease) {
     const { loop, random, plan } = site;
     this.site = site;
     this.operator = new Operator(site);
     this.faults = new Faults(site);
     this.ledger = new Ledger({ random, plan, connection: new Connection(loop, random) });
-    this.#formerProgram = formerProgram;
+    this.#former = former;
   }
 
   async begin(spec: ClusterSpec): Promise<[Host, ...Host[]]> {
@@ -63,7 +70,7 @@ export class Story {
   async chooseEndpoints(urls: readonly string[]): Promise<string[]> {
     const { site } = this;
     if (this.isSecure) return [];
-    if (!this.#hasUsers && this.#formerProgram === undefined && chance(site.random, 300)) {
+    if (!this.#hasUsers && chance(site.random, 300)) {
       [this.#stranger] = await createCluster(site, { size: 1, prefix: "x", offset: 100 });
       site.count("an endpoint of another cluster");
     }
@@ -77,30 +84,35 @@ export class Story {
   async complete(host: Host, args: readonly string[], accepts = (_: Outcome) => false): Promise<Outcome> {
     const { site, operator, faults } = this;
     const { loop, random } = site;
-    operator.observers = [this.#safety, faults, ...operator.observers.slice(2)];
-    operator.program = this.#formerProgram;
-    this.outcomes = [];
-    while (this.outcomes.length < attemptsMax) {
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
       faults.victims = this.members;
+      operator.program = this.#former?.program;
+      const disturber = this.#former ? { reaches: () => this.#killsFormer() } : faults;
+      operator.observers = [this.#safety, disturber, ...(this.reader ? [this.reader] : [])];
       // Otherwise the other cluster would be the first to respond.
       if (this.#stranger !== undefined) await site.until(() => host.isServing && !faults.excuses(loop.nowMs));
       const beganMs = loop.nowMs;
       const outcome = await operator.run(host, [...args, ...this.login]);
-      this.outcomes.push(outcome);
       const { exit, lines } = outcome;
       if (exit === 0 || (exit !== "killed" && accepts(outcome))) return outcome;
       if (exit !== "killed") site.count("failed run");
       if (lines.some((line) => line.includes("Rolled back"))) site.count("rollback");
       const isExcused = exit === "killed" || faults.excuses(beganMs);
       site.check(isExcused, "a command succeeds unless a fault prevents it", site.mask(lines.at(-1)!));
-      if (operator.program !== undefined) site.count("resumed after the former release");
-      operator.program = undefined;
       faults.mayCutPower();
       // A member that the last run has restarted is back before the operator types again.
       await loop.sleep(between(random, [3_000, 6_000]));
     }
     site.check(false, "a repeated command completes", args.join(" "));
     return new Promise(() => {});
+  }
+
+  #killsFormer(): boolean {
+    if (++this.#points !== this.#former?.point) return false;
+    this.site.count("resumed after the former release");
+    this.#former = undefined;
+    this.operator.program = undefined;
+    return true;
   }
 
   async checkRepeatChangesNothing(host: Host, args: readonly string[]): Promise<void> {

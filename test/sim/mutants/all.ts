@@ -2,6 +2,7 @@ import { acknowledgesBeforeSync } from "./acknowledges-before-sync.ts";
 import { appendsWithoutCheck } from "./appends-without-check.ts";
 import { appliesTwice } from "./applies-twice.ts";
 import { believesBehindGap } from "./believes-behind-gap.ts";
+import { commandMutants } from "./commands.ts";
 import { commitsEarlierTerm } from "./commits-earlier-term.ts";
 import { compactsDifferently } from "./compacts-differently.ts";
 import { configurationAtAppend } from "./configuration-at-append.ts";
@@ -95,4 +96,5 @@ export const allMutants: readonly Mutant[] = [
   ...oneRoundTripMutants,
   ...lockMutants,
   ...watchLookupMutants,
+  ...commandMutants,
 ];

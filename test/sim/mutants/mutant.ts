@@ -14,7 +14,9 @@ export interface Mutant extends Mutation {
   /** Other code that would compensate for the bug, and is removed too. */
   readonly also?: readonly Mutation[];
   /** Which simulation must find it. @default "cluster" */
-  readonly simulation?: "cluster" | "replicas" | "proxies" | "forwarding";
+  readonly simulation?: "cluster" | "replicas" | "proxies" | "forwarding" | "admin";
+  /** Which story of the simulation "admin" must find it. */
+  readonly scenario?: string;
   /** A test file with a fixed order of events, which must find it instead of a simulation. */
   readonly script?: string;
   /** Number of runs in which it must be found. */

@@ -1,0 +1,29 @@
+// The guided commands with interruptions and faults.
+// To replay a failed seed: `npm run sim -- --admin --seed N --trace`.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { byTier } from "../../../src/platform/base/testing/test-run.ts";
+import { describeFailure } from "../cluster/report.ts";
+import { AdminRun } from "./admin-run.ts";
+
+const seeds = Array.from({ length: byTier({ gate: 32, full: 96 }) }, (_, at) => at + 1);
+
+test("commands complete, and keep the data and the quorum", async () => {
+  const seen = new Set<string>();
+  for (const seed of seeds) {
+    const report = await new AdminRun({ seed }).run();
+    assert.equal(report.failure, undefined, describeFailure(report));
+    for (const state of report.faults.keys()) seen.add(state);
+  }
+  const kills = ["before", "during", "after"].map((when) => `killed ${when} an effect`);
+  for (const state of [...kills, "lost response to a change", "crash", "rollback", "an endpoint of another cluster"]) {
+    assert.ok(seen.has(state), `no run has reached: ${state}`);
+  }
+});
+
+test("the same seed repeats a run exactly, although the files are real", async () => {
+  for (const seed of [1, 6]) {
+    const [first, again] = [await new AdminRun({ seed }).run(), await new AdminRun({ seed }).run()];
+    assert.deepEqual([again.traceDigest, again.events], [first.traceDigest, first.events]);
+  }
+});
