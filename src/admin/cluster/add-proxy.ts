@@ -16,14 +16,15 @@ import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { checkPort } from "../init/validate.ts";
+import { known } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { revokeMachinesStep } from "./actions/revoke.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { type ProxyJoinFile, readJoinFile, writeJoinFile } from "./join-file.ts";
 import { type ListedProxy, listProxies } from "./list-proxies.ts";
-import { findLocalMember } from "./local-member.ts";
 import { checkMachines, issueForMachines, type Machine } from "./machine-certificates.ts";
 import { joinInstructions, pathOf } from "./machine-files.ts";
+import { observeCluster } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
 import type { Task } from "./steps.ts";
 import { isMovingToTls } from "./tls-settings.ts";
@@ -43,11 +44,12 @@ interface AddProxyOptions
 export async function planAddProxies(access: ClusterAccess, options: AddProxyOptions): Promise<Task> {
   const { hosts, port, dataDir, isReadonly, isExposed, isRecommended, hostUser } = options;
   checkPort("--client-port", port);
-  const members = await access.members(false);
+  const seen = await observeCluster(access, options, { members: "any", facts: ["own"] });
+  const members = known(seen.members);
   const taken = hosts.find(({ name }) => members.some((member) => member.name === name));
   if (taken !== undefined) throw invalidArgument(`${taken.name} is already a member: choose another name`);
   const listed = members.flatMap(({ clientUrls, isLearner }) => (isLearner ? [] : clientUrls));
-  const own = await findLocalMember(options.settingsFile, members);
+  const own = known(seen.own);
   // Until the last step of a move to TLS, members serve it to clients without advertising it.
   const hasSecurePeers = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
   const advertised = own && isMovingToTls(own.settings.settings) && hasSecurePeers ? listed.map(withTls) : listed;
@@ -68,10 +70,10 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
       : await checkHostUser(access, { hostUser, isExposed });
   const ca = isSecure ? await new CaFile(await locateCa(options)).read() : undefined;
   const names = new Set(hosts.map(({ name }) => name));
-  const known = (ca ? listMachines(ca, unknownUsage) : []).filter(
+  const existing = (ca ? listMachines(ca, unknownUsage) : []).filter(
     (one) => names.has(one.name) && one.state !== "revoked",
   );
-  const outdated = known.filter((one) => ![undefined, hostUser].includes(findHostUser(one.hosts)));
+  const outdated = existing.filter((one) => ![undefined, hostUser].includes(findHostUser(one.hosts)));
   for (const one of outdated)
     notes.push(`${one.name} loses the user ${findHostUser(one.hosts)}, and cannot connect until it has its new file`);
   const describe = ({ name, address }: Host): Described => {

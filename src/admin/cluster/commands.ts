@@ -11,7 +11,7 @@ import { known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { ClusterAccess, initialCheckMs } from "./cluster-access.ts";
 import { listTargets, planTlsMove, type TlsMoveOptions } from "./enable-tls.ts";
-import { type GrowOptions, isAwaited, planGrow, selectMissing } from "./grow.ts";
+import { type GrowOptions, isAwaited, isOnLoopback, planGrow, selectMissing } from "./grow.ts";
 import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
 import { pathOf } from "./machine-files.ts";
 import { type MoveOptions, planMove } from "./move.ts";
@@ -49,9 +49,10 @@ export async function prepareGrow(
     const members = { ...healthy, except: (member: MemberReport) => isAwaited(member, hosts) };
     seen = await observeCluster(access, options, { members, facts: ["own"] });
   }
-  const ownAddress = await observe(
-    address ? "--address" : "the routing table",
-    async () => address || findSourceAddress(hosts[0]!.address),
+  // The lookup may wait for DNS, so it is left out where no plan needs it.
+  const isDetected = address === "" && seen.members.isKnown && seen.members.value.some(isOnLoopback);
+  const ownAddress = await observe("this machine", async () =>
+    isDetected ? findSourceAddress(hosts[0]!.address) : address,
   );
   const listWritten = async (): Promise<string[]> => {
     const exist = await Promise.all(hosts.map((host) => pathExists(pathOf(options, host))));

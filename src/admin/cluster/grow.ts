@@ -113,7 +113,7 @@ function plannedCluster(
 ): GrowthPlan {
   const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
   checkPorts(ports);
-  const hidden = members.find(({ peerUrls }) => loopbackHosts.has(urlHost(peerUrls[0]!)) && !areAllLocal(hosts));
+  const hidden = areAllLocal(hosts) ? undefined : members.find(isOnLoopback);
   if (hidden !== undefined && (members.length > 1 || own === undefined)) {
     const text = `${hidden.name} has the peer address ${hidden.peerUrls[0]}, which other machines cannot reach`;
     throw new AdminError(`${text}: run this command on its machine`);
@@ -143,6 +143,10 @@ function plannedCluster(
       .map((file) => `${file.name}=${formatPeerUrl(file)}`),
   ].join(",");
   return { isSecure, members, own, ownAddress, files, initialCluster };
+}
+
+export function isOnLoopback({ peerUrls }: MemberReport): boolean {
+  return loopbackHosts.has(urlHost(peerUrls[0]!));
 }
 
 function areAllLocal(hosts: readonly Host[]): boolean {

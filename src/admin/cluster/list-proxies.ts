@@ -27,7 +27,7 @@ export interface ListedProxy {
   readonly clones: readonly string[];
 }
 
-interface ProxyList {
+export interface ProxyList {
   /** Sorted by name, without revoked proxies. */
   readonly proxies: readonly ListedProxy[];
   /** Members that are down, that this machine may not query, or that run upstream etcd or release 1.0. */

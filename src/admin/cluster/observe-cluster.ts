@@ -12,7 +12,7 @@ import type { MemberReport } from "../observe/member-report.ts";
 import { type Survey, type SurveyOptions, surveySurvivors } from "../observe/survivors.ts";
 import type { PeerTls } from "../peer-queries.ts";
 import type { ClusterAccess, ProcessInfo } from "./cluster-access.ts";
-import { type ListedProxy, listProxies } from "./list-proxies.ts";
+import { listProxies, type ProxyList } from "./list-proxies.ts";
 import { findLocalMember, type LocalMember } from "./local-member.ts";
 import { listContacts, type MovingMember, queryListeners } from "./observe-tls.ts";
 
@@ -35,7 +35,7 @@ interface Facts {
   readonly alarms: readonly etcdserverpb.AlarmMember[];
   /** This machine's CA, if it has one, with the machines that have its certificates. */
   readonly ca: { readonly isShared: boolean; readonly machines: readonly Machine[] } | undefined;
-  readonly proxies: readonly ListedProxy[];
+  readonly proxies: ProxyList;
   /** By member ID. */
   readonly processes: ReadonlyMap<bigint, Fact<ProcessInfo>>;
   /** Such as `3.7.0`. */
@@ -80,7 +80,7 @@ export async function observeCluster(access: ClusterAccess, place: Place, needs:
     alive: await ask(needed.has("alive"), "the leader's metrics", () => access.selectAlive(known(members))),
     alarms: await ask(needed.has("alarms"), endpoints, () => known(members) && access.listAlarms()),
     ca: await ask(needed.has("ca"), "this machine's CA", () => readCa(place, known(own))),
-    proxies: await ask(needed.has("proxies"), peers, async () => (await listProxies(known(members), place)).proxies),
+    proxies: await ask(needed.has("proxies"), peers, () => listProxies(known(members), place)),
     processes: await ask(needed.has("processes"), "/metrics", () => queryProcesses(access, known(members))),
     clusterVersion: await ask(needed.has("clusterVersion"), "/version", () =>
       access.clusterVersion(known(members)[0]!.endpoint!),

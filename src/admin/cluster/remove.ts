@@ -19,10 +19,11 @@ export interface RemoveOptions {
 /** @throws {AdminError} */
 export function planRemoval(seen: Observation, options: RemoveOptions): Plan {
   const { isDeadOnly, isInverted, names } = options;
-  const [members, own, ca, listed] = [known(seen.members), known(seen.own), known(seen.ca), known(seen.proxies)];
+  const [members, own, ca] = [known(seen.members), known(seen.own), known(seen.ca)];
   if (ca?.isShared && own === undefined) {
     throw new AdminError("this machine has a CA, but no member of this cluster: run this on the machine of a member");
   }
+  const listed = known(seen.proxies).proxies;
   const proxies = listed.filter(({ isConnected }) => isConnected);
   // Without a leader's word, any member may be alive.
   const alive = isDeadOnly || seen.alive.isKnown ? known(seen.alive) : members;

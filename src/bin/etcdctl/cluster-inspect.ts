@@ -2,8 +2,10 @@
 
 import { checkOverrides } from "../../admin/cluster/check-overrides.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
-import { type ListedProxy, listProxies } from "../../admin/cluster/list-proxies.ts";
+import type { ListedProxy } from "../../admin/cluster/list-proxies.ts";
+import { observeCluster } from "../../admin/cluster/observe-cluster.ts";
 import { type HostState, inspectHost, listPendingChanges } from "../../admin/cluster/this-host.ts";
+import { known } from "../../admin/observe/fact.ts";
 import { escapeControls } from "../../platform/base/index.ts";
 import { asciiTable, badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
@@ -14,8 +16,9 @@ export async function showProxies(invocation: CliInvocation): Promise<void> {
   if (args.length > 0) throw badArguments("cluster proxies command accepts no arguments");
   const access = new ClusterAccess(await loadCommandConfig(invocation, { includesOthers: true }));
   const { finish, isJson, reporter } = openOutcome(invocation);
-  const members = await access.members(false);
-  const { proxies, unreported } = await listProxies(members, { ...readCertPaths(flags), now: () => io.date() });
+  const place = { ...readCertPaths(flags), now: () => io.date() };
+  const seen = await observeCluster(access, place, { members: "any", facts: ["proxies"] });
+  const [members, { proxies, unreported }] = [known(seen.members), known(seen.proxies)];
   if (unreported.length > 0) {
     const advice = unreported.length < members.length ? "" : "; with TLS, run this on the machine of a member";
     reporter.warn(`Warning: the list may be incomplete: no report from ${unreported.join(", ")}${advice}`);

@@ -28,10 +28,11 @@ interface Mock {
   readonly has?: Has | undefined;
   readonly candidates?: () => readonly unknown[];
   readonly members?: () => string;
+  readonly clusterId?: string | undefined;
 }
 
 /** The peer address of a member. */
-async function peerUrlOf(t: TestContext, id: number, { candidates, has, members }: Mock) {
+async function peerUrlOf(t: TestContext, id: number, { candidates, has, members, clusterId = "c1" }: Mock) {
   const server = createServer(({ url }, response) => {
     const member = id.toString(16);
     const state = { member, leader: "0", revision: 7, ...has, candidates: candidates?.() };
@@ -41,7 +42,7 @@ async function peerUrlOf(t: TestContext, id: number, { candidates, has, members 
       ...(has === undefined ? [] : ([["/appliance/state", JSON.stringify(state)]] as const)),
     ]);
     const body = responses.get(url!);
-    response.writeHead(body === undefined ? 404 : 200).end(body);
+    response.writeHead(body === undefined ? 404 : 200, { "x-etcd-cluster-id": clusterId }).end(body);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
@@ -53,12 +54,13 @@ interface Other {
   readonly has?: Has;
   /** The log position in its vote request to m1. */
   readonly asked?: Has & { readonly agoMs: number };
+  readonly clusterId?: string;
 }
 
 /** Four members, of which m1 is that of this machine, and m3 and m4 are lost. */
-async function recover(t: TestContext, { asked, has }: Other, ...flags: string[]) {
+async function recover(t: TestContext, { asked, has, clusterId }: Other, ...flags: string[]) {
   const nobody = await lostUrl(t);
-  const second = await peerUrlOf(t, 2, { has });
+  const second = await peerUrlOf(t, 2, { has, clusterId });
   let own = "";
   const members = () =>
     JSON.stringify(
@@ -113,4 +115,12 @@ test("an upstream survivor with an unknown log position is removed only with --w
   const { exit, text } = await recover(t, {}, "--without", "m2");
   assert.equal(exit, 0, text);
   assert.match(text, /never restart them with their old data: m2 \(127.0.0.1\), m3/);
+});
+
+test("a member of another cluster at a survivor's address is no survivor", async (t) => {
+  for (const other of [{ has: { lastTerm: 9, lastIndex: 90 } }, {}]) {
+    const { exit, text } = await recover(t, { ...other, clusterId: "c2" });
+    assert.equal(exit, 0, text);
+    assert.match(text, /never restart them with their old data: m2 \(127.0.0.1\), m3/);
+  }
 });
