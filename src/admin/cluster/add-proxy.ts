@@ -100,7 +100,7 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
       {
         text: `write ${listPaths(added)}${isSecure ? ", with the certificates" : ""}`,
         async run(reporter) {
-          const issued = isSecure ? await issueForMachines(options, machines, false) : undefined;
+          const issued = isSecure ? await issueForMachines(options, machines) : undefined;
           for (const host of added) {
             const certificates = issued?.get(host.name)?.certificates ?? {};
             await writeJoinFile(pathOf(options, host), { ...describe(host), certificates });

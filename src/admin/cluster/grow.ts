@@ -78,8 +78,15 @@ function planAdditions(seen: GrowObservation, options: GrowOptions): Plan {
   }
   const steps: PlannedStep[] = [];
   const opening = own && { member: own.member, joining: files.map(({ name }) => name) };
-  if (opening)
-    steps.push({ kind: "write-member-list", ...opening, settings: ownSettings(grown, opening.member, settingsFile) });
+  if (opening) {
+    const settings = ownSettings(grown, opening.member, settingsFile);
+    steps.push({
+      kind: "write-member-list",
+      ...opening,
+      settings,
+      certified: grown.isSecure ? grown.ownAddress : undefined,
+    });
+  }
   if (unused.length > 0)
     steps.push({ kind: "write-join-files", files: unused, outDirectory, hasOwn: own !== undefined });
   if (opening && grown.ownAddress !== undefined) {

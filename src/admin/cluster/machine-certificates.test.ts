@@ -35,7 +35,7 @@ async function createMachine(t: TestContext) {
   ];
   await writeFile(options.settingsFile, `${lines.join("\n")}\n`, "latin1");
   (await Ca.open(await locateCa(options), { now: new Date(), ifMissing: "create" })).close();
-  await issueForMachines(options, [], true);
+  await issueForMachines(options, [], []);
   return { directory, options };
 }
 
@@ -43,11 +43,7 @@ test("a member that moves keeps its old address in its certificate, and a new ma
   const { directory, options } = await createMachine(t);
   const addressesOf = (pem: Buffer) => parseSans(new X509Certificate(pem)).ip.slice(0, -2);
   const issue = async (address: string, keepsHosts: boolean) => {
-    const issued = await issueForMachines(
-      options,
-      [{ name: "m2", kind: "member", hosts: [address], keepsHosts }],
-      false,
-    );
+    const issued = await issueForMachines(options, [{ name: "m2", kind: "member", hosts: [address], keepsHosts }]);
     return addressesOf(Buffer.from(issued!.get("m2")!.certificates["m2.crt"]!, "base64"));
   };
   await issue("10.0.0.2", false);
@@ -58,7 +54,7 @@ test("a member that moves keeps its old address in its certificate, and a new ma
     await editSettings(options.settingsFile, new Map([["ETCD_ADVERTISE_CLIENT_URLS", "https://127.0.0.8:2"]]))
   ).write();
   assert.match(await readFile(options.settingsFile, "latin1"), /^# gr\xfcn\n/);
-  await issueForMachines(options, [], true);
+  await issueForMachines(options, [], []);
   assert.deepEqual(addressesOf(await readFile(join(directory, "pki/m1.crt"))), ["127.0.0.8", "127.0.0.9"]);
 });
 

@@ -28,25 +28,27 @@ interface MachineFiles {
 }
 
 /**
- * @param hasOwn - Also issues a certificate for this machine's member if it has new addresses.
+ * @param own - If given, this machine's member gets a certificate too, unless it has one for its settings and for these
+ *   further addresses.
  * @returns the files by the name of the machine; undefined if the CA is not on this machine
  * @throws {AdminError}
  */
 export async function issueForMachines(
   options: CertPaths & Pick<TaskOptions, "now">,
   machines: readonly Machine[],
-  hasOwn: boolean,
+  own?: readonly string[],
 ): Promise<ReadonlyMap<string, MachineFiles> | undefined> {
   const place = await locateCa(options);
   if (!(await hasCaIn(place.directory))) return undefined;
   const now = options.now();
-  const host = hasOwn ? await readHostSettings(options.settingsFile) : undefined;
+  const host = own && (await readHostSettings(options.settingsFile));
   const ca = await Ca.open(place, { now });
   try {
     const distributor = await Distributor.begin(ca, options, host);
     const ensure = (machine: Machine) =>
       ensureCertificate({ ...machine, hosts: listHosts(machine, ca), days: defaultDays }, { ca, distributor, now });
-    if (host !== undefined) await ensure({ name: host.name, kind: "member", hosts: host.hosts, keepsHosts: true });
+    if (host !== undefined)
+      await ensure({ name: host.name, kind: "member", hosts: [...own!, ...host.hosts], keepsHosts: true });
     const issued = new Map<string, MachineFiles>();
     const issueAll = async (): Promise<void> => {
       for (const machine of machines) {
@@ -65,6 +67,15 @@ export async function issueForMachines(
   } finally {
     ca.close();
   }
+}
+
+/**
+ * Call this before the settings get a new address. Otherwise an interruption would leave a member that starts there
+ * without a certificate for it.
+ * @throws {AdminError}
+ */
+export async function certifyOwnAddress(options: CertPaths & Pick<TaskOptions, "now">, address: string): Promise<void> {
+  await issueForMachines(options, [], [address]);
 }
 
 /** Changes nothing. @throws {AdminError} if `issueForMachines` would refuse any of the machines */

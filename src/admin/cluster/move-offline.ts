@@ -30,7 +30,7 @@ import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, startLocalMember } from "./local-member.ts";
-import { issueForMachines } from "./machine-certificates.ts";
+import { certifyOwnAddress } from "./machine-certificates.ts";
 import { joinInstructions } from "./machine-files.ts";
 import { buildMoves, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
@@ -172,8 +172,8 @@ export async function offlineMoveSteps(
         const { dataDir } = await readMemberSettings(settingsFile);
         // This file is written first. With only its settings changed, the member would dial the old peer addresses.
         await writeMoved(dataDir, file.moved!);
+        if (file.isSecure) await certifyOwnAddress(options, file.address);
         await config.write();
-        if (file.isSecure) await issueForMachines(options, [], true);
         return undefined;
       },
     },

@@ -3,7 +3,7 @@ import { checkStartable } from "../../settings/check-startable.ts";
 import type { ConfValues } from "../../settings/edit-conf.ts";
 import { recordPeerUrls } from "../add-member.ts";
 import { editAddresses } from "../edit-addresses.ts";
-import { issueForMachines } from "../machine-certificates.ts";
+import { certifyOwnAddress } from "../machine-certificates.ts";
 import type { Move } from "../move-order.ts";
 import type { Step } from "../steps.ts";
 import type { Context } from "./context.ts";
@@ -29,8 +29,8 @@ export async function moveMemberStep(planned: MoveMember, { access, options, res
     async run(reporter) {
       await access.waitUntilHealthy(waitMs);
       if (config !== undefined) {
+        if (file.isSecure) await certifyOwnAddress(options, file.address);
         await config.write();
-        if (file.isSecure) await issueForMachines(options, [], true);
         await restarter.restart(member, reporter);
       }
       for (const line of advice) reporter.info(line);

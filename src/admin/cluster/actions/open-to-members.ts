@@ -6,6 +6,7 @@ import type { ConfValues } from "../../settings/edit-conf.ts";
 import { recordPeerUrls } from "../add-member.ts";
 import type { ClusterAccess } from "../cluster-access.ts";
 import { editAddresses } from "../edit-addresses.ts";
+import { certifyOwnAddress } from "../machine-certificates.ts";
 import type { Step } from "../steps.ts";
 import type { Context } from "./context.ts";
 
@@ -19,6 +20,8 @@ interface Opening {
 export interface WriteMemberList extends Opening {
   readonly kind: "write-member-list";
   readonly settings: ConfValues;
+  /** The member's new address, if its certificate must include one. */
+  readonly certified: string | undefined;
 }
 
 /** Restarts a member that listened on localhost, and updates its peer URL in the cluster. */
@@ -34,6 +37,7 @@ export async function writeMemberListStep(planned: WriteMemberList, { access, op
   return {
     text: `write the new member list to ${config.path}, the settings of ${planned.member.name}${listeners}`,
     async run() {
+      if (planned.certified !== undefined) await certifyOwnAddress(options, planned.certified);
       await config.write();
       return undefined;
     },

@@ -46,7 +46,7 @@ export function issueOwnCertificateStep({ hasCa, own }: IssueOwnCertificate, { o
     async run() {
       (await Ca.open(await locateCa(options), { now: options.now(), ifMissing: "create" })).close();
       recordChange("the CA exists");
-      await issueForMachines(options, [own], true);
+      await issueForMachines(options, [own], []);
       return undefined;
     },
   };

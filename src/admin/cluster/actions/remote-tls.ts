@@ -53,7 +53,7 @@ export function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Context):
     text,
     async run(reporter) {
       await access.waitUntilHealthy(options.waitMs);
-      const issued = change === "require" ? undefined : await issueForMachines(options, targets, false);
+      const issued = change === "require" ? undefined : await issueForMachines(options, targets);
       for (const target of targets) {
         const { name, address } = target;
         const certificates = { ...issued?.get(name)?.certificates, ...issued?.get(name)?.identities };

@@ -24,7 +24,9 @@ export async function writeJoinFilesStep(
   return {
     text: `write ${paths.join(", ")}${isSecure ? ", with the certificates" : ""}`,
     async run(reporter) {
-      const issued = isSecure ? await issueForMachines(options, files.map(toMachine), hasOwn) : undefined;
+      const issued = isSecure
+        ? await issueForMachines(options, files.map(toMachine), hasOwn ? [] : undefined)
+        : undefined;
       const settings = hasOwn ? listPortableSettings(await resolveMemberSettings(options.settingsFile)) : {};
       const variables = Object.keys(settings);
       if (variables.length > 0) reporter.info(`they carry these settings of this machine: ${variables.join(", ")}`);
