@@ -20,7 +20,9 @@ const chooseRestart = ({ site }: Story): string[] => (chance(site.random, 600) ?
 
 async function begin(story: Story, sizes: readonly number[], spec: { isSecure?: boolean } = {}) {
   const { site } = story;
-  const hosts = await story.begin({ size: pick(site.random, sizes), ...spec });
+  // A former release gets one cluster for all its points, in which the command has every kind of step.
+  const size = story.hasFormer ? Math.min(4, Math.max(...sizes)) : pick(site.random, sizes);
+  const hosts = await story.begin({ size, ...spec });
   await makeLeader(site, pick(site.random, hosts), hosts);
   return hosts;
 }

@@ -15,7 +15,7 @@ import { loadCertificate } from "./tls.ts";
 /** Above the number of points at which a command and its helpers can be killed. */
 const attemptsMax = 200;
 
-/** A release that runs the commands, without other faults, until it is killed. The current source then goes on. */
+/** A release that runs the commands, with TLS and no other faults, until it is killed for the current source. */
 export interface FormerRelease {
   readonly program: Program;
   /** It is killed at this point of the story, counted from 1. */
@@ -51,7 +51,7 @@ export class Story {
 
   async begin(spec: ClusterSpec): Promise<[Host, ...Host[]]> {
     const { site } = this;
-    const { isSecure = chance(site.random, 400) } = spec;
+    const { isSecure = this.hasFormer || chance(site.random, 400) } = spec;
     [this.isSecure, this.#hasUsers] = [isSecure, chance(site.random, 300)];
     const hosts = await createCluster(site, { ...spec, isSecure, hasUsers: this.#hasUsers });
     this.members = [...hosts];
@@ -59,6 +59,10 @@ export class Story {
     void this.#write().catch(site.fail);
     await site.loop.sleep(1_000);
     return hosts;
+  }
+
+  get hasFormer(): boolean {
+    return this.#former !== undefined;
   }
 
   /** The flags with which root logs in. With TLS, a member's machine needs none. */
@@ -87,7 +91,7 @@ export class Story {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       faults.victims = this.members;
       operator.program = this.#former?.program;
-      const disturber = this.#former ? { reaches: () => this.#killsFormer() } : faults;
+      const disturber = this.#former ? { reaches: (point: string) => this.#killsFormer(point) } : faults;
       operator.observers = [this.#safety, disturber, ...(this.reader ? [this.reader] : [])];
       // Otherwise the other cluster would be the first to respond.
       if (this.#stranger !== undefined) await site.until(() => host.isServing && !faults.excuses(loop.nowMs));
@@ -107,8 +111,8 @@ export class Story {
     return new Promise(() => {});
   }
 
-  #killsFormer(): boolean {
-    if (++this.#points !== this.#former?.point) return false;
+  #killsFormer(point: string): boolean {
+    if (point.includes(" during: ") || ++this.#points !== this.#former?.point) return false;
     this.site.count("resumed after the former release");
     this.#former = undefined;
     this.operator.program = undefined;
