@@ -53,7 +53,11 @@ export class Host {
   #isBusy = false;
   #nextStartMs = 0;
   #startedWith = "";
-  #recordedMembers = "";
+  #decoded: { readonly json: string | undefined; readonly members: readonly ClusterMember[] } = {
+    json: undefined,
+    members: [],
+  };
+  #recorded: readonly ClusterMember[] = [];
 
   constructor(site: Site, { name, address }: { readonly name: string; readonly address: string }) {
     this.#site = site;
@@ -91,7 +95,8 @@ export class Host {
   /** The member list as its running member has it. */
   get members(): readonly ClusterMember[] {
     const json = this.#site.network.endpoint(this.memberId ?? 0n)?.handler.membersJson();
-    return json === undefined ? [] : decodeMembers(json);
+    if (json !== this.#decoded.json) this.#decoded = { json, members: json === undefined ? [] : decodeMembers(json) };
+    return this.#decoded.members;
   }
 
   get tls(): TlsFiles {
@@ -159,10 +164,11 @@ export class Host {
     const site = this.#site;
     if (this.running !== undefined) {
       site.check(this.#findData()?.machine === this.#machine, "a running member keeps its data", this.name);
-      const line = formatMembersLine(this.members);
-      if (line !== this.#recordedMembers && this.members.length > 1)
-        writeFileSync(peersFilePath(this.at("data")), line);
-      this.#recordedMembers = line;
+      const { members } = this;
+      if (members !== this.#recorded && members.length > 1) {
+        writeFileSync(peersFilePath(this.at("data")), formatMembersLine(members));
+      }
+      this.#recorded = members;
     } else if (this.#isEnabled && !this.#isBusy && site.loop.nowMs >= this.#nextStartMs) {
       this.#isBusy = true;
       this.#nextStartMs = site.loop.nowMs + restartMs;

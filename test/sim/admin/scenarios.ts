@@ -57,14 +57,18 @@ const remove: Scenario = async (story) => {
 const grow: Scenario = async (story) => {
   const { site } = story;
   const { random } = site;
-  const isHidden = chance(random, 200);
+  const isHidden = chance(random, 200) && !story.hasFormer;
   const [own] = await (isHidden ? story.begin({ size: 1, firstAddress: "127.0.0.1" }) : begin(story, [1, 2, 3]));
-  const urls = [clientUrlOf(own), ...(isHidden ? [`http://${addressOf(1)}:2379`] : [])];
+  const urls = [clientUrlOf(own), ...(isHidden ? [clientUrlOf(own).replace("127.0.0.1", addressOf(1))] : [])];
   if (isHidden) own.addresses.push(addressOf(1));
   const added = [11, 12].slice(random.below(2)).map((number) => site.addHost(`m${number}`, addressOf(number)));
   story.members.push(...added);
   const place = ["--out", own.at("out"), "--address", addressOf(1), ...chooseRestart(story)];
-  const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...(await story.chooseEndpoints(urls))];
+  // A real machine keeps its listeners on loopback, where a repeated command finds the member's former URL.
+  const pem = own.at("pki/m1-admin.pem");
+  const identity = ["--endpoints", urls.join(), "--cacert", own.at("pki/ca.crt"), "--cert", pem, "--key", pem];
+  const endpoints = isHidden && story.isSecure ? identity : await story.chooseEndpoints(urls);
+  const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...endpoints];
   if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
   await story.complete(own, args);
   await story.checkRepeatChangesNothing(own, args);

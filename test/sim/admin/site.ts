@@ -7,16 +7,19 @@ import { World } from "./world.ts";
 export const addressOf = (number: number): string => `127.97.0.${number}`;
 
 const pollIntervalMs = 100;
-const sharingIntervalMs = 1_000;
+/** Members reread their certificates, and exchange the CA. */
+const reloadIntervalMs = 2_000;
 
 /** The machines, and what connects them. */
 export class Site extends World {
   readonly hosts: Host[] = [];
+  /** What the links were last computed from. */
+  #linked: readonly unknown[] = [];
 
   constructor(seed: number, print?: (line: string) => void) {
     super(seed, print);
     this.#every(pollIntervalMs, () => this.#poll());
-    this.#every(sharingIntervalMs, () => shareCa(this.hosts));
+    this.#every(reloadIntervalMs, () => shareCa(this.hosts));
   }
 
   addHost(name: string, address: string): Host {
@@ -39,6 +42,13 @@ export class Site extends World {
     streams.sweep();
     for (const host of hosts) host.poll();
     const running = hosts.filter(({ member }) => member !== undefined);
+    // Reading the certificates at every poll would take most of the time of a run.
+    const state = [
+      Math.floor(this.loop.nowMs / reloadIntervalMs),
+      ...running.flatMap((one) => [one.members, one.starts, one.addresses.length]),
+    ];
+    if (state.length === this.#linked.length && state.every((part, at) => part === this.#linked[at])) return;
+    this.#linked = state;
     for (const from of running) {
       for (const to of running.filter((other) => other !== from)) {
         const isCut = !(from.canDial(to) || to.canDial(from));

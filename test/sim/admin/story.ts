@@ -169,7 +169,7 @@ export class Story {
     await site.until(() => !faults.excuses(site.loop.nowMs));
     await awaitHealthy(site, this.members);
     // The members exchange the CA meanwhile.
-    await site.loop.sleep(2_000);
+    await site.loop.sleep(4_000);
   }
 
   /** Each key is written once, so that no later write hides the loss of an earlier one. */
