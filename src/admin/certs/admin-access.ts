@@ -123,7 +123,7 @@ export async function findAdminAccess(
 
 /** The client URLs that the members have now, which differ from the settings after an interrupted move. */
 export async function listMemberEndpoints(settings: Settings): Promise<string[]> {
-  const { members } = await (await import("../known-members.ts")).findKnownMembers(settings);
+  const { members } = await (await import("../observe/known-members.ts")).findKnownMembers(settings);
   const urls = members.flatMap(({ clientUrls, isLearner }) => (isLearner ? [] : clientUrls));
   return urls.filter((url) => url.startsWith("https:"));
 }
@@ -132,7 +132,7 @@ async function areMembers(host: HostSettings, endpoints: readonly string[]): Pro
   const configured = new Set(host.members.flatMap(({ hosts }) => hosts.map(canonicalHost)));
   const others = endpoints.map(urlHost).filter((name) => !configured.has(name));
   if (others.length === 0) return true;
-  const { members } = await (await import("../known-members.ts")).findKnownMembers(host.settings);
+  const { members } = await (await import("../observe/known-members.ts")).findKnownMembers(host.settings);
   const known = members.flatMap(({ clientUrls }) => clientUrls.map(urlHost));
   return others.every((name) => known.includes(name));
 }

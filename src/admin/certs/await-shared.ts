@@ -2,7 +2,7 @@
 // outlives this machine and the next command may run on another one.
 
 import type { Settings } from "../../platform/config/index.ts";
-import { findKnownMembers } from "../known-members.ts";
+import { findKnownMembers } from "../observe/known-members.ts";
 import { getPeerTls, queryPeer } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";

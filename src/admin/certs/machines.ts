@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { isOccupied } from "../../platform/host/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
-import { findKnownMembers } from "../known-members.ts";
+import { findKnownMembers } from "../observe/known-members.ts";
 import { getPeerTls, queryPeer } from "../peer-queries.ts";
 import { type CaState, findOwnerId, type HolderKind, type Issued } from "./ca-state.ts";
 import { loadCertificates } from "./holder-files.ts";

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { isOccupied } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { findKnownMembers } from "../known-members.ts";
+import { findKnownMembers } from "../observe/known-members.ts";
 import type { Reporter } from "../reporter.ts";
 import { awaitShared } from "./await-shared.ts";
 import { Ca, type HolderRecord } from "./ca.ts";

@@ -6,7 +6,7 @@ import { listIdentities } from "../certs/holder-files.ts";
 import { type HostSettings, readHostSettings } from "../certs/host-settings.ts";
 import type { ConnectOptions } from "../connection.ts";
 import { AdminError } from "../error.ts";
-import { findKnownMembers } from "../known-members.ts";
+import { findKnownMembers } from "../observe/known-members.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { type PeerTls, queryPeer, queryTlsReport } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";

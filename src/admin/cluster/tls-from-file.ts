@@ -11,7 +11,7 @@ import { checkFiles, filesIn, parseCertificates, proxyFilesIn } from "../certs/h
 import { certificateDirectory, readMemberSettings, tlsSettings } from "../certs/host-settings.ts";
 import { AdminError } from "../error.ts";
 import { proxyTlsSettings } from "../init/plan.ts";
-import { findKnownMembers } from "../known-members.ts";
+import { findKnownMembers } from "../observe/known-members.ts";
 import { getPeerTls, localPeerUrls, queryPeerState, queryTlsReport } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";

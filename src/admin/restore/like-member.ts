@@ -6,7 +6,7 @@ import { type ClusterMember, etcdVersion, formatHexId } from "../../platform/bas
 import type { Settings } from "../../platform/config/index.ts";
 import type { Account } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import type { KnownMembers } from "../known-members.ts";
+import type { KnownMembers } from "../observe/known-members.ts";
 import { queryPeerViews } from "../observe/peer-members.ts";
 import { getPeerTls, type PeerState } from "../peer-queries.ts";
 import { saveSnapshotFile } from "../snapshot-file.ts";

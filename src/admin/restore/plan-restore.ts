@@ -8,7 +8,7 @@ import { isOperationalError } from "../backup/operation.ts";
 import type { ChosenPoint, RestoreTarget } from "../backup/recorded.ts";
 import { DependentUnits } from "../dependent-units.ts";
 import { AdminError } from "../error.ts";
-import type { KnownMembers } from "../known-members.ts";
+import type { KnownMembers } from "../observe/known-members.ts";
 import { getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { findService, findUnitName, type Service } from "../service.ts";
 import { MachineConfig } from "../settings/machine-config.ts";

@@ -5,7 +5,7 @@ import { errorMessage, type ListedMember } from "../../platform/base/index.ts";
 import { parseInitialCluster, type Settings } from "../../platform/config/index.ts";
 import { invalidArgument } from "../error.ts";
 import { usesDiscovery } from "../init/operator-settings.ts";
-import { describeMembersSource, type KnownMembers } from "../known-members.ts";
+import { describeMembersSource, type KnownMembers } from "../observe/known-members.ts";
 import { editSettings, type MachineConfig } from "../settings/machine-config.ts";
 
 /** Formats the members as for `--initial-cluster`. They are sorted, so that equal lists give equal text. */

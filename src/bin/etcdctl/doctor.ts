@@ -2,7 +2,7 @@ import { diagnose } from "../../admin/doctor/doctor.ts";
 import type { ClientTls } from "../../admin/doctor/examine.ts";
 import type { BackupCheck } from "../../admin/doctor/examine-backups.ts";
 import { type LocalHost, listLocalEndpoints, readLocalHost } from "../../admin/doctor/examine-host.ts";
-import { findEndpoints } from "../../admin/doctor/find-endpoints.ts";
+import { findEndpoints } from "../../admin/observe/find-endpoints.ts";
 import { escapeControls, formatFinding } from "../../platform/base/index.ts";
 import {
   badArguments,

@@ -2,7 +2,7 @@ import type { ChosenPoint } from "../../admin/backup/recorded.ts";
 import { formatTime } from "../../admin/backup/revision-at-time.ts";
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { verifyHost } from "../../admin/doctor/verify-host.ts";
-import { describeMembersSource, findKnownMembers } from "../../admin/known-members.ts";
+import { describeMembersSource, findKnownMembers } from "../../admin/observe/known-members.ts";
 import type { AuthEffect } from "../../admin/restore/auth-effect.ts";
 import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
 import {

@@ -1,5 +1,5 @@
 // How a member without data would find its cluster, and whether existing data contradicts those settings.
-import { findKnownMembers } from "../../admin/known-members.ts";
+import { findKnownMembers } from "../../admin/observe/known-members.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { bootstrapError, type LookupHost, type RunResolution, type Settings } from "../../platform/config/index.ts";
 import { pathExists, peersFilePath } from "../../platform/host/index.ts";

@@ -1,11 +1,11 @@
 // Finds the members of this machine's cluster, without needing a quorum or a login. ETCD_INITIAL_CLUSTER is used only
 // as a last resort, because the first membership change makes it outdated.
 
-import { type ClusterMember, formatHexId } from "../platform/base/index.ts";
-import type { Settings } from "../platform/config/index.ts";
-import { readMovedPeers, readRecordedMembers } from "../platform/host/index.ts";
-import { hasOwnPeerUrl, isOwnMember, type PeerView, queryOwnViews, queryPeerViews } from "./observe/peer-members.ts";
-import { getPeerTls } from "./peer-queries.ts";
+import { type ClusterMember, formatHexId } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import { readMovedPeers, readRecordedMembers } from "../../platform/host/index.ts";
+import { getPeerTls } from "../peer-queries.ts";
+import { hasOwnPeerUrl, isOwnMember, type PeerView, queryOwnViews, queryPeerViews } from "./peer-members.ts";
 
 interface KnownMember extends Omit<ClusterMember, "id"> {
   /** Undefined if the list is from the settings, which have no client URLs either. */
@@ -70,7 +70,7 @@ async function recall(settings: Settings): Promise<KnownMembers> {
  * @throws {Error}
  */
 async function readStoredMembers(dataDir: string): Promise<KnownMember[]> {
-  const members = await (await import("../store/datadir/index.ts")).stoppedMembers(dataDir);
+  const members = await (await import("../../store/datadir/index.ts")).stoppedMembers(dataDir);
   const moved = await readMovedPeers(dataDir);
   return members.map((member) => ({ ...member, peerUrls: moved?.[formatHexId(member.id)]?.to ?? member.peerUrls }));
 }

@@ -5,9 +5,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { formatMembersLine, peersFilePath } from "../platform/host/index.ts";
-import { readMemberSettings } from "./certs/host-settings.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { formatMembersLine, peersFilePath } from "../../platform/host/index.ts";
+import { readMemberSettings } from "../certs/host-settings.ts";
 import { findKnownMembers } from "./known-members.ts";
 
 /** The peer port of member `id`. It drops connections until it is given a member list. */

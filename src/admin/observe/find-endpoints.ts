@@ -1,7 +1,7 @@
 import { ClientError } from "../../client/light/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { fetchPage } from "../fetch-page.ts";
-import { fetchMembers } from "../observe/members.ts";
+import { fetchMembers } from "./members.ts";
 
 /**
  * Returns the client URLs of all members, even without a quorum. If no member lists them, it returns the given
