@@ -25,7 +25,7 @@ export function planRemoval(seen: Observation, options: RemoveOptions): Plan {
   }
   const listed = known(seen.proxies).proxies;
   const proxies = listed.filter(({ isConnected }) => isConnected);
-  // Without a leader's word, any member may be alive.
+  // If no leader responds, any member may be alive.
   const alive = isDeadOnly || seen.alive.isKnown ? known(seen.alive) : members;
   const spared = [...(isDeadOnly ? [...alive, ...proxies] : []), ...(options.keepsProxies ? listed : [])];
   // Members forget their proxies at a restart, so one without any contact may be running.
