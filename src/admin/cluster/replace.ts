@@ -52,7 +52,12 @@ export function planReplacement(seen: ReplaceObservation, { choices, plan, setti
     throw invalidArgument(`there is no member ${name} to replace: the members are ${formatNames(members)}`);
   }
   const others = members.filter((member) => member !== dead && member !== successor);
-  checkMemberIsDead(seen, others, dead);
+  // After its promotion, the replacement may be the leader.
+  checkMemberIsDead(
+    seen,
+    successor !== undefined && successor === findLeader(members) ? [...others, successor] : others,
+    dead,
+  );
   if (plan.certificates === undefined && others.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"))) {
     throw invalidArgument("the other members use TLS: add --tls");
   }
