@@ -106,7 +106,7 @@ export async function prepareRestart(
 }
 
 export async function prepareOwnRestart(access: ClusterAccess, options: Options<object>): Promise<Task> {
-  const seen = await observeCluster(access, options, { members: healthy, facts: ["own", "processes"] });
+  const seen = await observeCluster(access, options, { members: healthy, facts: ["own"] });
   return prepareTask(planOwnRestart(seen, options), access, options);
 }
 

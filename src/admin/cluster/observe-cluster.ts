@@ -37,7 +37,7 @@ interface Facts {
   readonly ca: { readonly isShared: boolean; readonly machines: readonly Machine[] } | undefined;
   readonly proxies: ProxyList;
   /** By member ID. */
-  readonly processes: ReadonlyMap<bigint, Fact<ProcessInfo>>;
+  readonly processes: ReadonlyMap<bigint, ProcessInfo>;
   /** Such as `3.7.0`. */
   readonly clusterVersion: string;
   /** What the members listen with. */
@@ -108,8 +108,7 @@ function listMembers(access: ClusterAccess, evidence: Evidence): Promise<readonl
 }
 
 async function queryProcesses(access: ClusterAccess, members: readonly MemberReport[]): Promise<Facts["processes"]> {
-  const query = async (member: MemberReport) =>
-    [member.id, await observe(member.shown, () => access.getProcessInfo(member))] as const;
+  const query = async (member: MemberReport) => [member.id, await access.getProcessInfo(member)] as const;
   return new Map(await Promise.all(members.map(query)));
 }
 

@@ -4,7 +4,6 @@ import { AdminError, invalidArgument } from "../error.ts";
 import { known } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { formatNames } from "../observe/member-report.ts";
-import type { RestartMember } from "./actions/restart-member.ts";
 import type { ProcessInfo } from "./cluster-access.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { Plan, PlannedStep } from "./plan.ts";
@@ -22,7 +21,7 @@ interface RestartOptions {
 
 /** @throws {AdminError} */
 export function planRestart(seen: Observation, { now, progressPath, targetVersion }: RestartOptions): Plan {
-  const members = known(seen.members).map((member) => withProcess(seen, member));
+  const members = known(seen.members).map((member) => ({ ...member, process: known(seen.processes).get(member.id)! }));
   if (targetVersion !== "") checkTarget(seen, members, targetVersion);
   const resumed = parseRestartProgress(known(seen.progress), now);
   const progress = resumed ?? beginRestart(members, now);
@@ -45,16 +44,12 @@ export function planRestart(seen: Observation, { now, progressPath, targetVersio
 export function planOwnRestart(seen: Observation, { settingsFile }: { readonly settingsFile: string }): Plan {
   const [members, own] = [known(seen.members), known(seen.own)];
   if (own === undefined) throw new AdminError(`${settingsFile} describes no member of this cluster`);
-  const steps = [toRestart(withProcess(seen, own.member))];
+  const steps = [toRestart(own.member)];
   return { title: `Restart ${own.member.name}`, notes: quorumLossNotes(members), steps };
 }
 
-function withProcess(seen: Observation, member: MemberReport): Running {
-  return { ...member, process: known(known(seen.processes).get(member.id)!) };
-}
-
-function toRestart({ process, ...member }: Running): RestartMember {
-  return { kind: "restart-member", member, startedAtSeconds: process.startedAtSeconds };
+function toRestart(member: MemberReport): PlannedStep {
+  return { kind: "restart-member", member };
 }
 
 /** Sorts the leader last, so that leadership moves only once. */

@@ -11,8 +11,6 @@ import type { Context } from "./context.ts";
 export interface RestartMember {
   readonly kind: "restart-member";
   readonly member: MemberReport;
-  /** The start time of its present process. */
-  readonly startedAtSeconds: number;
 }
 
 export interface CompareData {
@@ -35,11 +33,7 @@ export function compareDataStep({ members }: CompareData, { access, options }: C
   return { text: "compare the members' data", run: () => compareData(members, { access, timeoutMs: options.waitMs }) };
 }
 
-async function restartOne(
-  { member, startedAtSeconds }: RestartMember,
-  context: Context,
-  reporter: Reporter,
-): Promise<string> {
+async function restartOne({ member }: RestartMember, context: Context, reporter: Reporter): Promise<string> {
   const { access, restarter } = context;
   const timeoutMs = context.options.waitMs;
   const members = await access.waitUntilHealthy(timeoutMs);
@@ -50,6 +44,8 @@ async function restartOne(
     await access.transferLeadership(present, members);
   }
   const cluster = await access.clusterVersion(present.endpoint!);
+  // A start since the plan, such as after a crash, must not pass for this restart, which may still be to come.
+  const { startedAtSeconds } = await access.getProcessInfo(member);
   const beganMs = system().monotonicMs();
   await restarter.restart(member, reporter);
   const process = await access.waitForRestart(member, startedAtSeconds, timeoutMs);
