@@ -18,6 +18,11 @@ const saying = (pattern: RegExp) => (outcome: Outcome) => outcome.lines.some((li
 /** Otherwise the operator restarts members by hand. */
 const chooseRestart = ({ site }: Story): string[] => (chance(site.random, 600) ? restartFlags : []);
 
+function nameEndpoints(own: Host, urls: readonly string[]): string[] {
+  const pem = own.at("pki/m1-admin.pem");
+  return ["--endpoints", urls.join(), "--cacert", own.at("pki/ca.crt"), "--cert", pem, "--key", pem];
+}
+
 async function begin(story: Story, sizes: readonly number[], spec: { isSecure?: boolean } = {}) {
   const { site } = story;
   // A former release gets one cluster for all its points, in which the command has every kind of step.
@@ -65,9 +70,7 @@ const grow: Scenario = async (story) => {
   story.members.push(...added);
   const place = ["--out", own.at("out"), "--address", addressOf(1), ...chooseRestart(story)];
   // A real machine keeps its listeners on loopback, where a repeated command finds the member's former URL.
-  const pem = own.at("pki/m1-admin.pem");
-  const identity = ["--endpoints", urls.join(), "--cacert", own.at("pki/ca.crt"), "--cert", pem, "--key", pem];
-  const endpoints = isHidden && story.isSecure ? identity : await story.chooseEndpoints(urls);
+  const endpoints = isHidden && story.isSecure ? nameEndpoints(own, urls) : await story.chooseEndpoints(urls);
   const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...endpoints];
   if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
   await story.complete(own, args);
@@ -136,7 +139,9 @@ const move: Scenario = async (story) => {
   const [own] = hosts;
   const moving = pickSome(random, hosts, 1 + random.below(3));
   for (const [at, host] of moving.entries()) host.addresses.push(addressOf(11 + at));
-  const endpoints = await story.chooseEndpoints(own.addresses.map((address) => `http://${address}:2379`));
+  const urls = own.addresses.map((address) => clientUrlOf(own).replace(own.addresses[0]!, address));
+  // Once its settings have the new address, nothing else tells where a single member still listens.
+  const endpoints = hosts.length === 1 && story.isSecure ? nameEndpoints(own, urls) : await story.chooseEndpoints(urls);
   const place = ["--out", own.at("out"), ...chooseRestart(story)];
   const args = ["cluster", "move", formatHosts(moving), ...place, ...wait, ...endpoints];
   await story.complete(own, args);

@@ -21,6 +21,13 @@ test("commands complete, and keep the data and the quorum", async () => {
   }
 });
 
+test("seeds that have failed before pass", async () => {
+  for (const seed of [62_580_202, 62_580_316]) {
+    const report = await new AdminRun({ seed }).run();
+    assert.equal(report.failure, undefined, describeFailure(report));
+  }
+});
+
 test("the same seed repeats a run exactly, although the files are real", async () => {
   for (const seed of [1, 6]) {
     const [first, again] = [await new AdminRun({ seed }).run(), await new AdminRun({ seed }).run()];
