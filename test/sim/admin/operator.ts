@@ -48,7 +48,8 @@ export class Operator {
         for (const observer of this.observers) observer.printed?.(line);
         if (line.startsWith("[")) step = line;
         const [, file, address] = /now run: scp (\S+) root@(\S+):/.exec(line) ?? [];
-        if (file !== undefined) later(() => this.#useFile(file, site.at(address!)!));
+        const receiver = site.at(address ?? "");
+        if (receiver !== undefined) later(() => this.#useFile(file!, receiver));
         if (line.includes("start it: etcd")) later(() => this.#startIfNeeded(host));
         if (!line.includes("restart it there")) return;
         const target = site.at(/\(([\d.]+)\)/.exec(step)?.[1] ?? host.addresses[0]!)!;

@@ -144,6 +144,18 @@ const move: Scenario = async (story) => {
   const endpoints = hosts.length === 1 && story.isSecure ? nameEndpoints(own, urls) : await story.chooseEndpoints(urls);
   const place = ["--out", own.at("out"), ...chooseRestart(story)];
   const args = ["cluster", "move", formatHosts(moving), ...place, ...wait, ...endpoints];
+  const late = moving.at(-1)!;
+  if (late !== own && !story.hasFormer && chance(random, 400)) {
+    // The last machine does not have its address yet, so the command fails and rolls back.
+    const address = late.addresses.pop()!;
+    await story.complete(own, args, saying(new RegExp(`^Error: .* to respond at \\w+://${address}:`)));
+    const { members } = await awaitHealthy(story.site, hosts);
+    for (const { id, name, peerUrls } of members) {
+      const listens = story.site.find(id)!.listensAt(peerUrls[0]!, "listenPeerUrls");
+      story.site.check(listens, "after a rollback, members listen at their peer URLs", name);
+    }
+    late.addresses.push(address);
+  }
   await story.complete(own, args);
   await story.checkRepeatChangesNothing(own, args);
   for (const host of moving) host.addresses.shift();
