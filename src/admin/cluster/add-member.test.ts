@@ -19,13 +19,13 @@ function clusterWith(...states: object[]) {
 
 test("a learner is promoted only when the cluster lists it as started", async () => {
   const { access, calls } = clusterWith({ status: {} }, { clientUrls: ["http://10.0.0.3:2379"] });
-  await promoteLearner(access, learner.id, 60_000);
+  await promoteLearner(access, learner.id, { timeoutMs: 60_000 });
   assert.deepEqual(calls, ["MemberList", "MemberList", "MemberPromote"]);
 });
 
 test("a learner that never starts is not promoted", async () => {
   const { access, calls } = clusterWith();
-  await assert.rejects(promoteLearner(access, learner.id, 0), /for the new member to start/);
+  await assert.rejects(promoteLearner(access, learner.id, { timeoutMs: 0 }), /for the new member to start/);
   assert.ok(!calls.includes("MemberPromote"));
 });
 

@@ -61,8 +61,15 @@ export function hasStarted({ clientUrls, status }: MemberReport): boolean {
   return clientUrls.length > 0 || status !== undefined;
 }
 
+interface PromotionOptions {
+  readonly timeoutMs: number;
+  /** Runs before the promotion, so a command that is interrupted in it still finds a learner, and runs it again. */
+  onStarted?(): Promise<void>;
+}
+
 /** Waits until the learner has started and caught up, then promotes it. @throws {AdminError} */
-export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutMs: number): Promise<undefined> {
+export async function promoteLearner(access: ClusterAccess, id: bigint, options: PromotionOptions): Promise<undefined> {
+  const { timeoutMs } = options;
   const deadlineMs = system().monotonicMs() + timeoutMs;
   // A learner can catch up before it is listed as started. If it were promoted that early, a repeated command would
   // mistake the voter for a new member and set its data aside.
@@ -75,6 +82,7 @@ export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutM
       throw new Error(`it has not joined at ${member.peerUrls.join(", ")}; see systemctl status etcd on its machine`);
     },
   });
+  await options.onStarted?.();
   const request = etcdserverpb.MemberPromoteRequest.create({ id });
   await pollUntil({
     what: "the new member to catch up",

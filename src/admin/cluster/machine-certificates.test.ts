@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
+import { globSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +12,7 @@ import { Ca } from "../certs/ca.ts";
 import { caLockName } from "../certs/ca-file.ts";
 import { locateCa } from "../certs/paths.ts";
 import { editSettings } from "../settings/machine-config.ts";
-import { installCertificates, issueForMachines } from "./machine-certificates.ts";
+import { deleteCopies, installCertificates, issueForMachines } from "./machine-certificates.ts";
 
 /** A machine with the CA, whose member has never started. Nothing listens at port 1. */
 async function createMachine(t: TestContext) {
@@ -56,6 +57,19 @@ test("a member that moves keeps its old address in its certificate, and a new ma
   assert.match(await readFile(options.settingsFile, "latin1"), /^# gr\xfcn\n/);
   await issueForMachines(options, [], []);
   assert.deepEqual(addressesOf(await readFile(join(directory, "pki/m1.crt"))), ["127.0.0.8", "127.0.0.9"]);
+});
+
+test("the copies of a member's keys are deleted, unless it may run from them", async (t) => {
+  const { directory, options } = await createMachine(t);
+  const names = ["m2", "m3", "m4"];
+  await issueForMachines(
+    options,
+    names.map((name) => ({ name, kind: "member", hosts: ["10.0.0.2"], keepsHosts: false })),
+  );
+  await writeFile(join(options.caDirectory, "members/m3/etcd.conf"), "");
+  for (const name of ["m1", "m2", "m2", "m3"]) await deleteCopies(options, name);
+  const keys = globSync("**/m?.key", { cwd: directory });
+  assert.deepEqual(keys.sort(), ["ca/members/m3/pki/m3.key", "ca/members/m4/pki/m4.key", "pki/m1.key"]);
 });
 
 test("a running member cannot renew its certificate while those of a join file are installed", async (t) => {

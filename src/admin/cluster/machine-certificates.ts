@@ -1,7 +1,8 @@
 // Certificates that go to other machines in join files.
 
+import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { readTrusted } from "../../platform/host/index.ts";
+import { pathExists, readTrusted } from "../../platform/host/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { CaFile } from "../certs/ca-file.ts";
@@ -67,6 +68,17 @@ export async function issueForMachines(
   } finally {
     ca.close();
   }
+}
+
+/**
+ * Deletes this machine's copies of the certificates and private keys that a member has received in its join file. Call
+ * it once the member runs with them: until then, a repeated command needs the copies to write the same file again.
+ */
+export async function deleteCopies({ caDirectory }: CertPaths, name: string): Promise<void> {
+  const directory = join(caDirectory, "members", name);
+  // `init --cluster` also writes settings there, and a member on this machine may run from them.
+  if (await pathExists(join(directory, "etcd.conf"))) return;
+  await rm(join(directory, "pki"), { recursive: true, force: true });
 }
 
 /**

@@ -1,5 +1,5 @@
 // One story for each command, with its variations. `Story` has the checks that hold for all of them.
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { chance, pick, pickSome } from "../world/dice.ts";
 import { awaitHealthy, clientUrlOf, issueCertificate, makeLeader } from "./cluster.ts";
 import type { Outcome } from "./command.ts";
@@ -74,6 +74,8 @@ const grow: Scenario = async (story) => {
   const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...endpoints];
   if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
   await story.complete(own, args);
+  const copies = added.map(({ name }) => own.at("ca/members", name, "pki")).filter(existsSync);
+  site.check(story.hasFormer || copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
   await story.checkRepeatChangesNothing(own, args);
 };
 

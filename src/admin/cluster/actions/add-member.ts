@@ -1,4 +1,5 @@
 import { addLearner, findByPeerUrl, promoteLearner, removeUnstarted } from "../add-member.ts";
+import { deleteCopies } from "../machine-certificates.ts";
 import type { Step } from "../steps.ts";
 import type { Context } from "./context.ts";
 
@@ -24,7 +25,7 @@ export function addMemberStep({ name, address, peerUrl, advice }: AddMember, { a
       const id = await addLearner(access, peerUrl);
       const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
       if (!isStarted) for (const line of advice) reporter.info(line);
-      await promoteLearner(access, id, options.waitMs);
+      await promoteLearner(access, id, { timeoutMs: options.waitMs, onStarted: () => deleteCopies(options, name) });
       await access.waitUntilHealthy(options.waitMs);
       return `${name} is a voting member`;
     },

@@ -92,7 +92,7 @@ export function promoteSelfStep({ peerUrl, plan }: PromoteSelf, { access, option
     async run() {
       const member = await findByPeerUrl(access, peerUrl);
       if (member === undefined) throw new AdminError("it is no longer a member");
-      await promoteLearner(access, member.id, options.waitMs);
+      await promoteLearner(access, member.id, { timeoutMs: options.waitMs });
       await access.waitUntilHealthy(options.waitMs);
       return `${plan.name} is a voting member`;
     },

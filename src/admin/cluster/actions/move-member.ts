@@ -3,7 +3,7 @@ import { checkStartable } from "../../settings/check-startable.ts";
 import type { ConfValues } from "../../settings/edit-conf.ts";
 import { recordPeerUrls } from "../add-member.ts";
 import { editAddresses } from "../edit-addresses.ts";
-import { certifyOwnAddress } from "../machine-certificates.ts";
+import { certifyOwnAddress, deleteCopies } from "../machine-certificates.ts";
 import type { Move } from "../move-order.ts";
 import type { Step } from "../steps.ts";
 import type { Context } from "./context.ts";
@@ -35,6 +35,7 @@ export async function moveMemberStep(planned: MoveMember, { access, options, res
       }
       for (const line of advice) reporter.info(line);
       await access.waitForEndpoint(clientUrl, member, waitMs);
+      await deleteCopies(options, file.name);
       await recordPeerUrls(access, member, to);
       isRecorded = true;
       await access.waitUntilHealthy(waitMs);
