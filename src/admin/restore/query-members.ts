@@ -14,6 +14,9 @@ import type { Service } from "../service.ts";
 const requestTimeoutMs = 3_000;
 const pauseMs = 200;
 
+/** This machine may be unable to reach its own peer port, and the operator still needs the next step. */
+const listenMsMax = 30_000;
+
 /** Interval for polling the cluster IDs of the other members. */
 const othersEveryMs = 3_000;
 
@@ -55,6 +58,16 @@ export class LocalMember {
     return withEndpoint({ clientOptions, options }, clientOptions.endpoints[0]!, (caller) =>
       queryAuth(caller, options),
     );
+  }
+
+  /** Waits for the peer port, at which `restore --like` finds the member. Returns early if the service fails. */
+  async untilListening({ service, signal, limitMs }: Pick<Waiting, "service" | "signal" | "limitMs">): Promise<void> {
+    const deadline = performance.now() + Math.min(limitMs, listenMsMax);
+    while (!signal.aborted && performance.now() < deadline && !(await service.isFailed())) {
+      const clusterIds = await Promise.all(localPeerUrls(this.#settings).map((url) => this.#clusterAt(url)));
+      if (clusterIds.some((id) => id !== undefined)) return;
+      await pause(pauseMs);
+    }
   }
 
   async untilHealthy({ members, service, signal, limitMs, onForeignMember }: Waiting) {

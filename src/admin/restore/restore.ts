@@ -26,7 +26,7 @@ interface RestoreOptions {
   readonly reporter: Reporter;
   readonly storeLog: StoreLog;
   readonly signal: AbortSignal;
-  /** Called before the wait if the other members must be restored too. */
+  /** Called if the other members must be restored too, once they can fetch the data from this one. */
   onWaitingForQuorum(): void;
   /** Called once for each member that runs with different data during the wait. */
   onForeignMember(name: string): void;
@@ -217,7 +217,10 @@ class Restore {
       await data.confirm();
       return { kind: "stopped", restored, isChanged };
     }
-    if (others.length > 0) onWaitingForQuorum();
+    if (others.length > 0) {
+      await member.untilListening({ service, signal, limitMs: waitMs });
+      onWaitingForQuorum();
+    }
     const outcome = await member.untilHealthy({ members, service, signal, limitMs: waitMs, onForeignMember });
     if (outcome === "failed") {
       await service.stop();
