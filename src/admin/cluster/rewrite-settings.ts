@@ -58,7 +58,7 @@ export async function planRewrite(plan: Joining, options: SetupOptions & CheckOp
   const config = await (isEdited ? old.edit(edits, { keepsOverrides: true }) : old.replace(fillConf(planned, title)));
   const { path } = config;
   const isNeeded = config.changed.length > 0;
-  const warnings = isNeeded ? await checkStartable(config, options) : [];
+  const warnings = isNeeded ? await checkStartable(config, { ...options, addsMember: true }) : [];
   const isYaml = old.isSetUp && old.values.size === 0;
   return {
     isNeeded,

@@ -25,6 +25,8 @@ export interface CheckOptions {
   readonly writesCertificates?: boolean;
   /** Whether the command is going to stop the member, and move its data aside. */
   readonly clearsData?: boolean;
+  /** Whether a command adds the member to the cluster, so that the operator does not have to. */
+  readonly addsMember?: boolean;
 }
 
 /**
@@ -33,10 +35,11 @@ export interface CheckOptions {
  * @throws {AdminError} if etcd could not start
  */
 export async function checkStartable(config: MachineConfig, options: CheckOptions): Promise<string[]> {
-  const { env, skipCheck, writesCertificates = false, clearsData = false } = options;
+  const { env, skipCheck, writesCertificates = false, clearsData = false, addsMember = false } = options;
   if (skipCheck) return [];
   const isObsolete = ({ about, code = "" }: Finding): boolean =>
     (writesCertificates && (tlsFileFlag.test(about) || code === "renewal-inaccessible")) ||
+    (addsMember && code === "bootstrap-join") ||
     (clearsData && (about === "--data-dir" || about === "--wal-dir"));
   await using directory = await mkdtempDisposable(join(tmpdir(), "etcdctl-"));
   const { argv, variables } = config.service;
