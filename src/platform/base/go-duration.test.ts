@@ -35,6 +35,7 @@ test("durations are written as Go writes them", () => {
     [60_000, "1m0s"],
     [7_200_000, "2h0m0s"],
     [0.25, "250µs"],
+    [104.183414001, "104.183414ms"],
     [-5000, "-5s"],
   ];
   for (const [ms, text] of cases) assert.equal(formatGoDuration(ms), text);

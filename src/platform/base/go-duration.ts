@@ -44,20 +44,21 @@ export function parseGoDuration(text: string): { ms: number } | { reason: string
   return { ms: text.startsWith("-") ? -ms : ms };
 }
 
-function trimmed(value: number): string {
-  return String(Number(value.toFixed(9)));
+/** Go counts whole nanoseconds, so each unit has a limited number of decimals. */
+function trimmed(value: number, decimals: number): string {
+  return String(Number(value.toFixed(decimals)));
 }
 
 /** Formats like Go: "0s", "100ms", "1.5s", "1m0s", "2h0m0s". */
 export function formatGoDuration(ms: number): string {
   if (ms === 0) return "0s";
   if (ms < 0) return `-${formatGoDuration(-ms)}`;
-  if (ms < 1e-3) return `${trimmed(ms * 1e6)}ns`;
-  if (ms < 1) return `${trimmed(ms * 1e3)}µs`;
-  if (ms < 1000) return `${trimmed(ms)}ms`;
+  if (ms < 1e-3) return `${trimmed(ms * 1e6, 0)}ns`;
+  if (ms < 1) return `${trimmed(ms * 1e3, 3)}µs`;
+  if (ms < 1000) return `${trimmed(ms, 6)}ms`;
   const hours = Math.floor(ms / hourMs);
   const minutes = Math.floor((ms % hourMs) / minuteMs);
-  const seconds = `${trimmed((ms % minuteMs) / 1000)}s`;
+  const seconds = `${trimmed((ms % minuteMs) / 1000, 9)}s`;
   if (hours > 0) return `${hours}h${minutes}m${seconds}`;
   return minutes > 0 ? `${minutes}m${seconds}` : seconds;
 }
