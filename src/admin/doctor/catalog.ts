@@ -281,7 +281,8 @@ export const doctorCatalog = {
   "hashes-disputed": (p: Comparison) => ({
     severity: "problem",
     text: `${p.peers.join(", ")} have different data at revision ${p.revision}, and no majority agrees`,
-    remedy: "keep all data directories; start any member that is down, and run etcdctl doctor --cluster again",
+    remedy:
+      "keep all data directories; start any member that is down, and run etcdctl doctor --cluster again; if all of them run and still differ, restore a backup",
   }),
   "hashes-unknown": (p: { reason: string }) => ({
     severity: "note",

@@ -344,7 +344,8 @@ const translations: Translations = {
   }),
   "hashes-disputed": (p) => ({
     text: `${p.peers.join("、")} 在修订版本 ${p.revision} 的数据不同，且没有多数成员一致`,
-    remedy: "请保留所有数据目录；启动已停止的成员，然后再次运行 etcdctl doctor --cluster",
+    remedy:
+      "请保留所有数据目录；启动已停止的成员，然后再次运行 etcdctl doctor --cluster；如果所有成员都在运行而数据仍然不同，请从备份恢复",
   }),
   "hashes-unknown": (p) => ({
     text: `无法比较部分成员的数据：${p.reason}`,

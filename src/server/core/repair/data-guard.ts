@@ -219,7 +219,7 @@ export class DataGuard {
     }
     if (++this.#differences < confirmationsMin) return;
     if (result.kind === "diverged") return this.#restart("diverged", result.detail);
-    const remedy = `start any member that is down; if all of them run and still differ, ${restoreRemedy}`;
+    const remedy = `keep all data directories; start any member that is down; if all of them run and still differ, ${restoreRemedy}`;
     repair.report({ state: "disputed", detail: result.detail, remedy });
     return this.#raiseAlarm();
   }
