@@ -1,7 +1,7 @@
 // npm run test:all -- [--list | --report | --no-cache] [step ...]
 //
 // Runs the named steps of the full tier, or else those that have not passed on this commit. See
-// docs/testing/full-tier.md.
+// docs/internals/testing/full-tier.md.
 import { mkdtempDisposableSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

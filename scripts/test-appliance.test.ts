@@ -11,7 +11,7 @@ import { isInstalled } from "./package/tools.ts";
 test("shellcheck finds no errors in the tests that run on a Debian root", (t) => {
   if (!isInstalled("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
   const appliance = join(root, "test/appliance");
-  const sections = ["sections", "ansible", "release"].flatMap((suite) =>
+  const sections = ["sections", "ansible", "guide", "release"].flatMap((suite) =>
     readdirSync(join(appliance, suite)).map((name) => `${suite}/${name}`),
   );
   const files = [

@@ -1,4 +1,4 @@
-// The modules of src/ and what each may import. `tidy.ts` enforces it, and docs/architecture.md explains it.
+// The modules of src/ and what each may import. `tidy.ts` enforces it, and docs/internals/architecture.md explains it.
 
 /** The directories of src/, lowest first. Each may import only those before it. */
 export const topLevelDirectories: readonly string[] = [

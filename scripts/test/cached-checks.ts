@@ -1,4 +1,4 @@
-// Runs the checks of the full tier whose inputs have no recorded pass. See docs/testing/full-tier.md.
+// Runs the checks of the full tier whose inputs have no recorded pass. See docs/internals/testing/full-tier.md.
 import { join } from "node:path";
 import type { CommitRecords } from "./commit-records.ts";
 import { hashMachine, hashParts, listTestInputs } from "./inputs.ts";

@@ -33,10 +33,10 @@ async function testArm64(outDir: string): Promise<boolean> {
 
 /**
  * These steps need the tests of the packages, the pages that those read, and the pages at the root, without which no
- * package can be built. Only the step `packages` has the whole manual.
+ * package can be built. Only the steps `packages` and `guide` have the whole manual.
  */
 const packageInputs =
-  /^test\/appliance\/|^[^/]*\.md$|^docs\/how-to\/(ansible|install|restore|root-password|standby|encrypt-disks)\.md$/;
+  /^test\/appliance\/|^[^/]*\.md$|^docs\/how-to\/(ansible|repository|rebuild|root-password|standby|encrypt-disks)\.md$/;
 
 /** The Debian root of each suite, as scripts/test-appliance names it. */
 const roots = { extended: "extended-root.tar", ansible: "ansible-root.tar", release: "release-root.tar" };
@@ -79,6 +79,7 @@ export function listFullSteps({ scratch, checks }: StepDeps): NamedSteps {
     packages: () => preparePackages(join(scratch, "packages"), "all")(),
     layouts: packageStep("extended"),
     ansible: packageStep("ansible"),
+    guide: () => preparePackages(join(scratch, "packages"), "guide")(),
     upgrade: packageStep("release"),
     arm64: () => testArm64(join(scratch, "arm64")),
     "new-machine": () => succeeds(join(root, "scripts/test-new-machine"), []),

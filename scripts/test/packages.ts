@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { type Place, startInBackground, succeeds } from "./steps.ts";
 
-export type PackageScope = "smoke" | "all" | "ansible" | "extended" | "release";
+export type PackageScope = "smoke" | "all" | "ansible" | "extended" | "guide" | "release";
 
 const script = "scripts/test-appliance";
 /** Debian roots, Ansible and the packages of earlier releases. They do not depend on the sources. */
@@ -14,7 +14,7 @@ export function preparePackages(cache: string, scope: PackageScope, place: Place
   const prepared = startInBackground(script, [...flags, "--prepare"], place);
   return async () => {
     if (!(await prepared())) return false;
-    if (scope === "smoke") return succeeds(script, flags, place);
+    if (scope === "smoke" || scope === "guide") return succeeds(script, flags, place);
     const part = (number: number): string[] => [...flags, "--part", `${number}/2`];
     // Most sections mainly wait, so two containers fit on two cores. Ansible keeps both cores busy, so its parts take
     // turns. Together, they would each take almost as long as the time limit of a section.

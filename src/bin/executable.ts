@@ -1,5 +1,5 @@
 // The main file of the single executable in the tarball, which is etcd, etcdctl or etcdutl depending on its name. See
-// docs/decisions/0009-build-layout.md.
+// docs/internals/decisions/0009-build-layout.md.
 
 import { writeFileSync } from "node:fs";
 import { getAssetKeys, getRawAsset } from "node:sea";

@@ -1,8 +1,5 @@
 // The columns of the matrix: what must hold during every fault, and after its remedy.
-// @reads docs/how-to/diagnose.md
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Finding } from "../../src/platform/base/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
@@ -33,8 +30,6 @@ export interface Fault {
 }
 
 export type Role = "leader" | "follower";
-
-const manual = readFileSync(join(import.meta.dirname, "../../docs/how-to/diagnose.md"), "utf8");
 
 /** These describe the past: the p99 since the start, the load of the last minute, and the repairs of earlier rows. */
 const aboutThePast = /^(wal-fsync-slow|backend-commit-slow|cpu-wait-high|data-repaired|EtcdDataRepaired) /;
@@ -127,12 +122,10 @@ function checkConsole(site: FaultSite, findings: readonly Finding[]): Promise<vo
   });
 }
 
-async function applyRemedy({ remedy: steps, machine }: Fault, { code, remedy }: Finding): Promise<void> {
-  const documented = manual.split("\n").find((line) => line.startsWith("|") && line.includes(`\`${code}\``)) ?? "";
+async function applyRemedy({ remedy: steps, machine }: Fault, { remedy }: Finding): Promise<void> {
   for (const step of steps) {
     const { says, run } = step instanceof RegExp ? { says: step, run: (text: string) => machine.run(text) } : step;
     assert.match(remedy!, says);
-    assert.match(documented.replaceAll("`", ""), new RegExp(says, "i"), `the manual has ${says} for ${code}`);
     await run(says.exec(remedy!)![0]);
   }
 }

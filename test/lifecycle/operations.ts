@@ -1,4 +1,4 @@
-// What an operator does to a site, or what happens to it, each as docs/how-to describes it.
+// What an operator does to a site, or what happens to it, each as the manual describes it.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";

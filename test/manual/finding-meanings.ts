@@ -1,5 +1,5 @@
-// What each code of `etcdctl doctor` and `etcd --check-config` means. The type check fails if a code of the catalogs is
-// missing here, or if its sentence does not name all of its parameters.
+// What each code of `etcdctl doctor` and `etcd --check-config` means. Severities and remedies come from the catalogs.
+// The type check fails if a code of the catalogs is missing here, or if its sentence does not name all its parameters.
 import type { doctorCatalog } from "../../src/admin/doctor/catalog.ts";
 import type { certificateExpiryCatalog, FindingCatalog } from "../../src/platform/base/index.ts";
 import type { checkConfigCatalog } from "../../src/server/check-config/catalog.ts";
@@ -13,61 +13,175 @@ type TextWith<Names> = (Names extends string ? (text: `${string}\`${Names}\`${st
 
 type CertificateCode = keyof typeof certificateExpiryCatalog;
 
+export interface Row<Meaning = string, Params = object> {
+  readonly meaning: Meaning;
+  /** Alerts that report the same fault. A rule that selects the finding's code need not be listed. */
+  readonly alerts?: readonly string[];
+  /** The parameters with which the catalog gives each variant of the remedy, by the label of the variant. */
+  readonly cases?: Readonly<Record<string, { readonly [Name in keyof Params]?: Params[Name] | undefined }>>;
+  /** A link to the procedure. */
+  readonly see?: string;
+}
+
 type Meanings<Catalog extends FindingCatalog> = {
   readonly [Code in Exclude<keyof Catalog, CertificateCode>]: Parameters<Catalog[Code]> extends [infer Params]
-    ? TextWith<keyof Params>
-    : string;
+    ? TextWith<keyof Params> | Row<TextWith<keyof Params>, Params>
+    : string | Row;
 };
 
 export const certificateMeanings = {
   "certificate-valid": "It needs no renewal yet",
-  "certificate-expiring": "It expires soon",
-  "certificate-expired": "It has expired",
-} as const satisfies Record<CertificateCode, string>;
+  "certificate-expiring": {
+    meaning: "It expires within 30 days, or a CA within 180. The alert fires 14 days ahead",
+    alerts: ["EtcdCertificateEndsSoon"],
+    cases: { "": { holder: undefined, isCa: undefined }, "For a CA": { holder: undefined, isCa: true, daysLeft: 1 } },
+    see: "[Renew certificates](../guide/maintain.md#renew-certificates)",
+  },
+  "certificate-expired": {
+    meaning: "It has expired",
+    alerts: ["EtcdCertificateEnded"],
+    cases: { "": { holder: undefined, isCa: undefined }, "For a CA": { holder: undefined, isCa: true, daysLeft: -1 } },
+    see: "[Replace an expired CA](../how-to/tls.md#replace-an-expired-ca)",
+  },
+} as const satisfies Record<CertificateCode, string | Row>;
 
 export const certificateParams: TextWith<keyof Parameters<(typeof certificateExpiryCatalog)[CertificateCode]>[0]> =
   "The parameters are the `date` of expiry and `daysLeft`, and may include the `file`, its `setting`, its `holder` and `isCa`.";
 
 export const doctorMeanings = {
-  "admin-locked-out": "No user with the role root can log in at this member",
-  "alarm-corrupt": "CORRUPT is raised for `member` (`memberId`); the members in `unchecked` were not compared",
-  "alarm-nospace": "NOSPACE is raised for `member` (`memberId`); compact up to `revision`",
+  "admin-locked-out": {
+    meaning: "No user with the role root can log in at this member",
+    see: "[Forgotten root password](../how-to/root-password.md)",
+  },
+  "alarm-corrupt": {
+    meaning: "CORRUPT is raised for `member` (`memberId`); the members in `unchecked` were not compared",
+    cases: { "": { unchecked: undefined } },
+    see: "[The CORRUPT alarm](../how-to/repair.md#the-corrupt-alarm)",
+  },
+  "alarm-nospace": {
+    meaning: "NOSPACE is raised for `member` (`memberId`); compact up to `revision`",
+    see: "[Free space](../guide/recover.md#free-space)",
+  },
   "alarms-none": "No alarm is raised",
   "backend-commit-ok": "Backend commits take `p99Ms`",
-  "backend-commit-slow":
-    "Backend commits take `p99Ms`, more than `limitMs`; with `isCpuStarved`, the disk may not be the cause",
-  "backup-copy-failed": "`unit` cannot copy backups (`reason`)",
-  "backup-future": "The newest backup of `unit`, `path`, has the future date `takenAt`",
-  "backup-missing": "`path` has no backup of `unit`",
-  "backup-not-configured": "No backups were found; `setting` selects their location",
+  "backend-commit-slow": {
+    meaning: "Backend commits take `p99Ms`, more than `limitMs`; with `isCpuStarved`, the disk may not be the cause",
+    alerts: ["EtcdSlowStore"],
+    cases: { "": { isCpuStarved: false }, "If it waits for a CPU": { isCpuStarved: true } },
+  },
+  "backup-copy-failed": {
+    meaning: "`unit` cannot copy backups (`reason`)",
+    alerts: ["EtcdBackupNotCopied"],
+    cases: { "": { unit: "etcd-backup" } },
+  },
+  "backup-future": {
+    meaning: "The newest backup of `unit`, `path`, has the future date `takenAt`",
+    alerts: ["EtcdBackupInFuture"],
+    cases: { "": { unit: "etcd-backup" } },
+  },
+  "backup-missing": {
+    meaning: "`path` has no backup of `unit`",
+    alerts: ["EtcdBackupFails"],
+    cases: { "": { unit: "etcd-backup" } },
+    see: "[A backup fails](errors.md#a-backup-fails)",
+  },
+  "backup-not-configured": {
+    meaning: "No backups were found; `setting` selects their location",
+    cases: { "": { setting: "--backup" } },
+    see: "[Back up](../guide/back-up.md)",
+  },
   "backup-recent": "The newest backup, `path`, is `ageHours` old",
-  "backup-stale": "The newest backup of `unit`, `path`, is too old (`ageHours`)",
-  "backup-unreadable": "The backups that `setting` selects cannot be read (`reason`)",
-  "backup-unverified": "The newest backup of `unit`, `path`, is unverified (`reason`)",
-  "client-memory-high": "Over half of `budgetBytes` was in use; the largest `clients` held `clientBytes`",
-  "clock-differs": "The member's clock is `aheadMs` ahead of `peer`",
+  "backup-stale": {
+    meaning: "The newest backup of `unit`, `path`, is too old (`ageHours`)",
+    alerts: ["EtcdBackupOld", "EtcdBackupFails"],
+    cases: { "": { unit: "etcd-backup" } },
+    see: "[A backup fails](errors.md#a-backup-fails)",
+  },
+  "backup-unreadable": {
+    meaning: "The backups that `setting` selects cannot be read (`reason`)",
+    cases: { "": { setting: "--backup" } },
+  },
+  "backup-unverified": {
+    meaning: "The newest backup of `unit`, `path`, is unverified (`reason`)",
+    alerts: ["EtcdBackupUnverified"],
+    cases: { "": { unit: "etcd-backup" } },
+    see: "[Verification](backups.md#verification)",
+  },
+  "client-memory-high": {
+    meaning: "Over half of `budgetBytes` was in use; the largest `clients` held `clientBytes`",
+    see: "[The memory budget](limits.md#the-memory-budget)",
+  },
+  "clock-differs": "The member's clock is `aheadMs` ahead of `peer`; the limit is 2 s",
   "clock-skew": "The clock of `endpoint` is `aheadMs` ahead of this machine",
   "clocks-ok": "The clocks agree",
   "clocks-unknown": "Not every server reports its time",
   "cluster-differs": "The settings list `peers` that the member's cluster does not have",
-  "cluster-id-mismatch": "The endpoints belong to several `clusters`",
-  "connection-unencrypted": "The connection has no TLS",
-  "cpu-wait-high": "The member waited for a CPU during `waitPercent` of the last minute",
-  "data-damaged": "A file is damaged (`detail`, `remedy`)",
-  "data-disputed": "No majority confirms the member's data (`detail`, `remedy`)",
-  "data-diverged": "The member's data differs from the majority's (`detail`, `remedy`)",
-  "data-failing-disk": "The member needs repairs too often (`detail`, `remedy`)",
-  "data-repaired": "The member had recent `repairs`, the last one for `reason`",
-  "data-repairing": "The member is repairing its data (`detail`, `remedy`)",
+  "cluster-id-mismatch": {
+    meaning: "The endpoints belong to several `clusters`",
+    cases: { "": { clusters: [] } },
+    see: "[Replace a member](../guide/members.md#replace-a-member)",
+  },
+  "connection-unencrypted": {
+    meaning: "The connection has no TLS",
+    see: "[Move to TLS](../how-to/enable-tls.md)",
+  },
+  "cpu-wait-high": {
+    meaning: "The member waited for a CPU during `waitPercent` of the last minute, over 25%",
+    see: "[Busy hosts](sizing.md#busy-hosts)",
+  },
+  "data-damaged": {
+    meaning: "A file is damaged (`detail`, `remedy`)",
+    alerts: ["EtcdDataNotIntact"],
+    cases: { "": { remedy: "follow the printed remedy" } },
+    see: "[Repair](../how-to/repair.md#when-a-member-needs-you)",
+  },
+  "data-disputed": {
+    meaning: "No majority confirms the member's data (`detail`, `remedy`)",
+    alerts: ["EtcdDataNotIntact"],
+    cases: { "": { remedy: "follow the printed remedy" } },
+    see: "[Repair](../how-to/repair.md#when-a-member-needs-you)",
+  },
+  "data-diverged": {
+    meaning: "The member's data differs from the majority's (`detail`, `remedy`)",
+    alerts: ["EtcdDataNotIntact"],
+    cases: { "": { remedy: "follow the printed remedy" } },
+    see: "[Repair](../how-to/repair.md#when-a-member-needs-you)",
+  },
+  "data-failing-disk": {
+    meaning: "The member needs repairs too often (`detail`, `remedy`)",
+    alerts: ["EtcdDataNotIntact"],
+    cases: { "": { remedy: "follow the printed remedy" } },
+    see: "[Repair](../how-to/repair.md#when-a-member-needs-you)",
+  },
+  "data-repaired": "The member had `repairs` in the last seven days, the last one for `reason`",
+  "data-repairing": {
+    meaning: "The member is repairing its data (`detail`, `remedy`)",
+    alerts: ["EtcdRepairIsSlow"],
+    cases: { "": { remedy: "" } },
+    see: "[Repair](../how-to/repair.md#when-a-member-needs-you)",
+  },
   "database-fragmented": "The database uses `sizeBytes` of `quotaBytes`; `freeBytes` can be reclaimed",
-  "database-near-quota": "The database's `sizeBytes` approaches `quotaBytes`",
+  "database-near-quota": {
+    meaning: "The database's `sizeBytes` approaches `quotaBytes`",
+    alerts: ["EtcdSpaceRunsOut", "EtcdSpaceRunsOutSoon"],
+    see: "[Free space](../guide/recover.md#free-space)",
+  },
   "database-size-ok": "The database uses `sizeBytes` of `quotaBytes`",
   "disk-full": "The disk is full",
-  "disk-nearly-full": "The disk is `usedPercent` full, with `freeBytes` left",
-  "disk-slow": "Recent WAL fsyncs take `fsyncMs`",
-  "file-descriptors-high": "The `open` descriptors approach their `limit`",
-  "hash-mismatch": "The member differs from the majority, `peers`, at `revision`",
-  "hashes-disputed": "`peers` differ at `revision`, and no majority agrees",
+  "disk-nearly-full": "The disk is `usedPercent` full, at least 90%, with `freeBytes` left",
+  "disk-slow": "Recent WAL fsyncs take `fsyncMs`: over 250 ms on average, or one over 2 s",
+  "file-descriptors-high": {
+    meaning: "The `open` descriptors approach their `limit`",
+    alerts: ["EtcdFilesRunOut"],
+  },
+  "hash-mismatch": {
+    meaning: "The member differs from the majority, `peers`, at `revision`",
+    see: "[Replace a member](../guide/members.md#replace-a-member)",
+  },
+  "hashes-disputed": {
+    meaning: "`peers` differ at `revision`, and no majority agrees",
+    see: "[Restore a backup](../guide/recover.md#restore-a-backup)",
+  },
   "hashes-ok": "`peers` have the same data at `revision`",
   "hashes-unknown": "Some members could not be compared (`reason`)",
   "leader-mismatch": "Members report different leaders",
@@ -75,44 +189,106 @@ export const doctorMeanings = {
   "member-unstarted": "`memberId` at `peerUrls` was added but never started",
   "members-not-queried": "`skipped` of the `members` were not queried",
   "metrics-unavailable": "The client URL serves no metrics",
-  "member-cloned": "The member rejects a second process with the ID of `peer`, which connects from `address`",
+  "member-cloned": {
+    meaning: "The member rejects a second process with the ID of `peer`, which connects from `address`",
+    see: "[Cloned machines](../how-to/repair.md#cloned-machines)",
+  },
   "peer-urls-dead": "The member is connected to `peers`, but new connections to one of their peer URLs fail",
   "peers-unreachable": "The member cannot reach `peers`",
-  "renewal-blocked":
-    "The member cannot renew its certificates; `reason` is `no-ca`, `other-ca`, `revoked`, `failing` or `unreplaceable`",
+  "renewal-blocked": {
+    meaning:
+      "The member cannot renew its certificates; `reason` is `no-ca`, `other-ca`, `revoked`, `failing` or `unreplaceable`",
+    cases: {
+      "`no-ca`": { reason: "no-ca" },
+      "`other-ca` or `revoked`": { reason: "revoked" },
+      "`failing`": { reason: "failing" },
+      "`unreplaceable`": { reason: "unreplaceable" },
+    },
+    see: "[A member missed the rotation](../how-to/tls.md#a-member-missed-the-rotation)",
+  },
   "proxies-cloned": "Each of that many `certificates` is used by several running proxies",
-  "proxy-cluster-differs": "The proxy follows another cluster than its settings name",
+  "proxy-cluster-differs": {
+    meaning: "The proxy follows another cluster than its settings name",
+    see: "[Following the cluster](reverse-proxy.md#following-the-cluster)",
+  },
   "proxy-no-leader": "None of the proxy's members has a leader",
-  "proxy-no-members":
-    "The proxy reaches no member; `reason` is `unreachable`, or its certificate is `expired` or `rejected`",
-  "quorum-lost": "There is no quorum (`reason`, `isMajorityRunning`); the members in `silent` do not respond",
+  "proxy-no-members": {
+    meaning: "The proxy reaches no member; `reason` is `unreachable`, or its certificate is `expired` or `rejected`",
+    cases: { "": { reason: "unreachable" }, "If its certificate is expired or rejected": { reason: "expired" } },
+  },
+  "quorum-lost": {
+    meaning: "There is no quorum (`reason`, `isMajorityRunning`); the members in `silent` do not respond",
+    alerts: ["EtcdInsufficientMembers", "EtcdNoLeader"],
+    cases: { "If a majority is silent": { isMajorityRunning: false }, "": { isMajorityRunning: true } },
+    see: "[Recover from a lost quorum](../guide/recover.md#recover-from-a-lost-quorum)",
+  },
   "quorum-ok": "There is a quorum; `isUnanimous` if all follow one leader",
   "quorum-unknown": "A quorum could not be confirmed (`reason`)",
-  "recorder-behind": "The recorder `unit` is `lagSeconds` behind (`reason`)",
-  "recorder-copy-failed": "The recorder `unit` cannot copy its files (`reason`)",
+  "recorder-behind": {
+    meaning: "The recorder `unit` is `lagSeconds` behind (`reason`)",
+    alerts: ["EtcdBackupChangesLag"],
+    cases: { "": { unit: "etcd-backup-changes" } },
+  },
+  "recorder-copy-failed": {
+    meaning: "The recorder `unit` cannot copy its files (`reason`)",
+    alerts: ["EtcdBackupChangesNotCopied"],
+    cases: { "": { unit: "etcd-backup-changes" } },
+  },
   "recorder-current": "Changes are recorded up to `revision`, as of `lagSeconds` ago",
-  "recorder-stopped": "The recorder `unit` for `path` is not running",
-  "release-differs": "The member has release `running`, but `peer` has `peerValue`",
+  "recorder-stopped": {
+    meaning: "The recorder `unit` for `path` is not running",
+    alerts: ["EtcdBackupChangesLag"],
+    cases: { "": { unit: "etcd-backup-changes" } },
+  },
+  "release-differs": {
+    meaning: "The member has release `running`, but `peer` has `peerValue`",
+    see: "[Upgrade](../guide/maintain.md#upgrade)",
+  },
   "restart-pending": "The `running` release is not the `installed` one",
   "role-differs": "The data gives the server another role (`actual`) than its settings",
   "server-error": "The server reports the error `message`",
-  "server-no-leader": "The member has no leader; `isIsolated` if the others have a quorum",
-  "server-unreachable": "The server does not respond (`reason`, `cause`)",
-  "service-status": "The `status` line of this machine's `unit`; shown if there is a fault",
-  "setting-differs": "`setting` is `value`, but `peerValue` on `peer`",
+  "server-no-leader": {
+    meaning: "The member has no leader; `isIsolated` if the others have a quorum",
+    alerts: ["EtcdNoLeader"],
+    cases: { "": { isIsolated: false }, "If the others have a quorum": { isIsolated: true } },
+  },
+  "server-unreachable": {
+    meaning: "The server does not respond (`reason`, `cause`)",
+    alerts: ["EtcdMemberDown"],
+    cases: { "`refused`": { cause: "refused" }, "`timeout`": { cause: "timeout" }, "`tls`": { cause: "tls" } },
+    see: "[Replace a member](../guide/members.md#replace-a-member) whose machine is lost",
+  },
+  "service-status": {
+    meaning: "The `status` line of this machine's `unit`; shown if there is a fault",
+    cases: { "": { unit: "etcd" } },
+  },
+  "setting-differs": {
+    meaning: "`setting` is `value`, but `peerValue` on `peer`",
+    see: "[Change a setting](../guide/maintain.md#change-a-setting)",
+  },
   "settings-peer-urls-differ": "The `urls` in this machine's `setting` do not match the member's `listed` peer URLs",
   "settings-unchecked": "Doctor could not run the check of this machine's settings",
   "settings-unreadable": "A source of this machine's settings cannot be read (`reason`)",
-  "settings-unstartable": "This machine's settings would stop its next start (`reason`, `remedy`)",
+  "settings-unstartable": {
+    meaning: "This machine's settings would stop its next start (`reason`, `remedy`)",
+    cases: { "": { remedy: "correct the settings as printed; etcd --check-config has the details" } },
+  },
   "tls-verification-disabled": "Server certificates are not verified",
   "versions-mixed": "Members run different `versions`",
   "versions-ok": "All queried members run `version`",
-  "voters-even": "The number of `voters` is even, which adds no `tolerated` failure",
+  "voters-even": {
+    meaning: "The number of `voters` is even, which adds no `tolerated` failure",
+    see: "[Members](../guide/members.md)",
+  },
   "voters-ok": "The `voters` survive `tolerated` failures",
   "voters-single": "There is only one voter",
   "voters-too-many": "The `voters` exceed `limit`; each write waits for `quorum` of them",
   "wal-fsync-ok": "WAL fsyncs take `p99Ms`",
-  "wal-fsync-slow": "WAL fsyncs take `p99Ms`, more than `limitMs`; with `isCpuStarved`, the disk may not be the cause",
+  "wal-fsync-slow": {
+    meaning: "WAL fsyncs take `p99Ms`, more than `limitMs`; with `isCpuStarved`, the disk may not be the cause",
+    alerts: ["EtcdSlowLog"],
+    cases: { "": { isCpuStarved: false }, "If it waits for a CPU": { isCpuStarved: true } },
+  },
 } as const satisfies Meanings<typeof doctorCatalog>;
 
 export const checkConfigMeanings = {

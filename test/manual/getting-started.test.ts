@@ -1,6 +1,7 @@
 // The commands of docs/getting-started.md run in one bash, in order, and print what the page shows.
 // @weight core
 // @reads tree
+
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
@@ -10,6 +11,7 @@ import { promisify } from "node:util";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { matchesOutput } from "./guide-steps.ts";
 
 const pagePath = join(import.meta.dirname, "../../docs/getting-started.md");
 const hangMs = 150_000;
@@ -38,6 +40,9 @@ function maskOutput(output: string): string {
     .replace(/took = \S+/g, "took = DURATION")
     .replace(/remaining\(\d+s\)/g, "remaining(TTL)")
     .replace(/[\d.]+ k?B, (true|false), false, \d+, \d+, \d+, ?$/gm, "STATUS OF A VOTER")
+    .replace(/^problem +m[123] at 127\.0\.0\.[123]/m, "problem LEADER")
+    .replace(/\S+\/etcd-[\w-]+(?=-r\d+\.db)/g, "BACKUP")
+    .replace(/\d+ kB, from \S+, (.*), in [\d.]+ s$/gm, "$1")
     .replace(/^stopping m[123]$/m, "stopping LEADER")
     .trimEnd();
 }
@@ -85,9 +90,10 @@ function createSettings(ports: { readonly client: number; readonly peer: number 
 }
 
 test("the commands of the tutorial print what it shows, and leave no files behind", async (t) => {
-  const ports = { client: await reservePort(), peer: await reservePort() };
+  const ports = { client: await reservePort(), peer: await reservePort(), console: await reservePort() };
   const page = await readFile(pagePath, "utf8");
-  const steps = parseSteps(page.replace(/:2379\b/g, `:${ports.client}`).replace(/:2380\b/g, `:${ports.peer}`));
+  const moved: Record<string, number> = { 2379: ports.client, 2380: ports.peer, 8080: ports.console };
+  const steps = parseSteps(page.replace(/(?<=:|--port )(2379|2380|8080)\b/g, (port) => `${moved[port]}`));
   assert.ok(steps.length > 10);
   const directory = await temporaryDirectory(t);
   const [clone, temporary] = [join(directory, "clone"), join(directory, "tmp")];
@@ -105,10 +111,11 @@ test("the commands of the tutorial print what it shows, and leave no files behin
   );
 
   const outputs = stdout.split(endOfStep);
-  assert.deepEqual(
-    steps.map(({ commands }, index) => ({ commands, output: maskOutput(outputs[index]!) })),
-    steps.map(({ commands, output }) => ({ commands, output: maskOutput(output) })),
-  );
+  for (const [at, { commands, output }] of steps.entries()) {
+    const [shown, printed] = [maskOutput(output), maskOutput(outputs[at]!)];
+    const matches = shown.includes("\n...\n") ? matchesOutput(shown, printed) : shown === printed;
+    assert.ok(matches, `${commands}prints this instead:\n${outputs[at]}`);
+  }
   assert.deepEqual(await readdir(temporary), []);
   assert.deepEqual(await readdir(clone), ["dist"]);
 });

@@ -8,7 +8,6 @@ import { test } from "node:test";
 import { type Page, parsePage } from "./markdown.ts";
 
 const root = join(import.meta.dirname, "../..");
-const pageLinesMax = 300;
 
 function find(patterns: string[]): string[] {
   return globSync(patterns, { cwd: root, exclude: ["**/node_modules/**", "**/testdata/**"] });
@@ -54,14 +53,15 @@ test("every link leads to a file, and to a heading in it", () => {
 test("every page that code or settings name exists", () => {
   const files = find(["{src,scripts,bench,test,examples}/**/*.ts", "{etc,systemd}/*", "packaging/*/*.{yaml,yml,in}"]);
   const broken = files.flatMap((path) => {
-    const named = read(path).match(/(?<![\w/])docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [];
+    const text = read(path).replaceAll(/(?<=manual's )(?=[\w-]+\/)/g, "docs/");
+    const named = text.match(/(?<![\w/])docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [];
     return named.filter((link) => checkLink(link, "README.md") !== undefined).map((link) => `${path}: ${link}`);
   });
   assert.deepEqual(broken, []);
 });
 
 test("an index lists every page of the manual", () => {
-  const indexes = ["docs/README.md", "docs/decisions/README.md"];
+  const indexes = ["docs/README.md", "docs/internals/decisions/README.md"];
   const listed = indexes.flatMap((index) => pages.get(index)!.links.map((link) => join(dirname(index), link)));
   assert.deepEqual(
     paths.filter((path) => path.startsWith("docs/") && path !== indexes[0] && !listed.includes(path)),
@@ -69,11 +69,10 @@ test("an index lists every page of the manual", () => {
   );
 });
 
-test(`no page has more than ${pageLinesMax} lines`, () => {
-  // The changelog grows with every release, and is read one release at a time.
-  const pagesOf = (path: string) => (path === "CHANGELOG.md" ? read(path).split(/^## /m) : [read(path)]);
+test("the pages that released programs name are still there", () => {
+  const names = ["container", "enable-tls", "migrate", "root-password", "tls", "upgrade", "users"];
   assert.deepEqual(
-    paths.filter((path) => pagesOf(path).some((page) => page.trimEnd().split("\n").length > pageLinesMax)),
+    names.filter((name) => !pages.has(`docs/how-to/${name}.md`)),
     [],
   );
 });

@@ -38,7 +38,7 @@ export async function formatMetricReference(): Promise<string> {
 REWRITE_DOCS=1 npm test -- test/manual/monitoring-reference.quick.test.ts -->
 
 The appliance has these metrics in addition to [upstream's](compatibility.md#metrics).
-[Monitor](../how-to/monitor.md#metrics) explains how to collect them.
+[Monitor](../guide/monitor.md#set-up-prometheus) explains how to collect them.
 
 ## Members and proxies
 
@@ -48,7 +48,7 @@ ${serverRows.sort().join("\n")}
 
 ## Backups
 
-These are gauges with the label \`directory\`, in [files for node_exporter](../how-to/monitor.md#monitor-backups).
+These are gauges with the label \`directory\`, in [files for node_exporter](../guide/monitor.md#set-up-prometheus).
 
 | Metric | Meaning |
 |---|---|

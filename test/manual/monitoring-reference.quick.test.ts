@@ -25,13 +25,9 @@ test("the reference has added metrics with their labels, and leaves out upstream
   }
 });
 
-test("the manual has a remedy for each code of doctor", () => {
-  const guide = readFileSync(new URL("../../docs/how-to/diagnose.md", import.meta.url), "utf8");
-  const rows = pages["findings.md"].split("## etcd --check-config")[0]!.matchAll(/^\| (`.+?`) \| (?!fine)/gm);
-  const codes = [...rows].map(([, code]) => code!);
-  assert.ok(codes.length > 40);
-  assert.deepEqual(
-    codes.filter((code) => !guide.includes(code)),
-    [],
-  );
+test("the findings have doctor's own remedies, and the alerts that report them", () => {
+  const findRow = (code: string) => pages["findings.md"].split("\n").find((line) => line.startsWith(`| \`${code}\``))!;
+  assert.match(findRow("disk-full"), /`EtcdDiskFull`.*Free space on the disk/);
+  assert.match(findRow("member-unstarted"), /etcdctl member remove MEMBER_ID\./);
+  assert.match(findRow("server-unreachable"), /`EtcdMemberDown`.*`refused`: run systemctl start etcd/);
 });

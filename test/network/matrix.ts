@@ -1,4 +1,4 @@
-// Network faults on the leader or a follower, with or without users: see docs/testing/network.md.
+// Network faults on the leader or a follower, with or without users: see docs/internals/testing/network.md.
 // FAULTS=REGEXP selects other rows by their names.
 import assert from "node:assert/strict";
 import { join } from "node:path";

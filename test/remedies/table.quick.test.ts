@@ -39,7 +39,7 @@ test("each row agrees with the remedy, the test or the manual", () => {
     } else if (row.kind === "tested") {
       for (const file of row.files) assert.ok(read(file).includes(`"${code}`), `${file} names ${code}`);
     } else {
-      assert.ok(read("../docs/testing/suites.md").includes(`| \`${code}\` |`), `the manual lists ${code}`);
+      assert.ok(read("../docs/internals/testing/suites.md").includes(`| \`${code}\` |`), `the manual lists ${code}`);
     }
   }
 });

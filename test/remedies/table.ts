@@ -5,7 +5,7 @@ export type Row =
   | { readonly kind: "no-command" }
   /** These files cause the state, run the commands as printed, and see the finding go. */
   | { readonly kind: "tested"; readonly files: readonly string[] }
-  /** docs/testing/suites.md lists these. */
+  /** docs/internals/testing/suites.md lists these. */
   | { readonly kind: "impossible"; readonly reason: string };
 
 const noCommand: Row = { kind: "no-command" };

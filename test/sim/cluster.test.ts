@@ -8,7 +8,7 @@ import { summary } from "./cluster/report.ts";
 import type { RunReport } from "./cluster/simulated-cluster.ts";
 import { passingRuns } from "./passing-runs.ts";
 
-/** `few-seeds.quick.test.ts` has seed 1; docs/testing/simulation.md says how to run more. */
+/** `few-seeds.quick.test.ts` has seed 1; docs/internals/testing/simulation.md says how to run more. */
 const fixedSeeds = Array.from({ length: byTier({ gate: 13, full: 25 }) }, (_, place) => place + 2);
 /** Each of these has failed once. */
 const regressionSeeds = [26, 73, 300_579_293];

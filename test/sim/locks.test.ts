@@ -1,4 +1,5 @@
-// Clients that repeat Lock and Campaign with one lease, at three connected members. See docs/testing/simulation.md.
+// Clients that repeat Lock and Campaign with one lease, at three connected members. See
+// docs/internals/testing/simulation.md.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byTier, testSeeds } from "../../src/platform/base/testing/test-run.ts";

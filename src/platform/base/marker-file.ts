@@ -1,4 +1,5 @@
-// Marker files record what a data directory is in the middle of. docs/storage.md lists them in the order of a start.
+// Marker files record what a data directory is in the middle of. docs/internals/storage.md lists them in the order of a
+// start.
 import { crc32c } from "./crc32c.ts";
 import { isMissingFile, isUnreadable } from "./disk-errors.ts";
 import type { Disk } from "./ports.ts";

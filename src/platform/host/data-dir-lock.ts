@@ -1,6 +1,6 @@
 // This lock ensures that only one process uses a data directory. Node has no flock, so its built-in SQLite opens an
 // exclusive transaction, which takes fcntl record locks on a file that stays empty. The kernel releases them however
-// the process exits, and they work between containers that share a volume. See docs/decisions/0007.
+// the process exits, and they work between containers that share a volume. See docs/internals/decisions/0007.
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";

@@ -1,5 +1,5 @@
 // --auto-renew-certs on a member: it shares the CA with the others, keeps its own files current, and serves proxies.
-// See docs/decisions/0034.
+// See docs/internals/decisions/0034.
 import { access, constants } from "node:fs/promises";
 import { dirname } from "node:path";
 import { FileWriter } from "../../admin/certs/file-writer.ts";

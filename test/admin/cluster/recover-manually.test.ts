@@ -1,4 +1,4 @@
-// The manual procedure of docs/how-to/recover.md, after two of four members are lost.
+// The manual procedure of docs/how-to/members-by-hand.md, after two of four members are lost.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster, stableElections } from "../../support/cluster/cluster.ts";

@@ -1,4 +1,4 @@
-// Recovery from a log entry that no member can apply, as docs/how-to/troubleshoot.md describes it.
+// Recovery from a log entry that no member can apply, as docs/reference/errors.md describes it.
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";

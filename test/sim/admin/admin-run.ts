@@ -10,7 +10,7 @@ interface AdminRunOptions extends Pick<RunOptions, "seed" | "print"> {
   readonly former?: FormerRelease;
 }
 
-/** One guided command against real members, with interruptions and faults. See docs/testing/simulation.md. */
+/** One guided command against real members, with interruptions and faults. See docs/internals/testing/simulation.md. */
 export class AdminRun {
   readonly #options: AdminRunOptions;
 

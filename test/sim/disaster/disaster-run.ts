@@ -1,4 +1,4 @@
-// Read errors and damage on any number of members, in clusters of any size. See docs/testing/simulation.md.
+// Read errors and damage on any number of members, in clusters of any size. See docs/internals/testing/simulation.md.
 import { crc32 } from "node:zlib";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { asFailure, SimulationFailure } from "../cluster/failure.ts";

@@ -1,4 +1,4 @@
-// One line for each message of a watch stream, for traces and for docs/watch-proxying.md.
+// One line for each message of a watch stream, for traces and for docs/internals/watch-proxying.md.
 import type { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 
 export function formatRequest({ createRequest, cancelRequest }: etcdserverpb.WatchRequest): string {

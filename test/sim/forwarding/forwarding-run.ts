@@ -1,4 +1,4 @@
-// One client program at a member and through each proxy. See docs/testing/simulation.md.
+// One client program at a member and through each proxy. See docs/internals/testing/simulation.md.
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { asFailure } from "../cluster/failure.ts";
 import type { RunOptions, RunReport } from "../cluster/simulated-cluster.ts";

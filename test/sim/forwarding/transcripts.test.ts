@@ -1,5 +1,5 @@
 // The page's transcripts are what the proxies do. `REWRITE_DOCS=1` writes them into it.
-// @reads docs/watch-proxying.md
+// @reads docs/internals/watch-proxying.md
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
@@ -7,7 +7,7 @@ import type { Program } from "./program.ts";
 import { type RouteName, RouteRun } from "./route-run.ts";
 import { client, create, toProgram, write } from "./scenarios.ts";
 
-const page = new URL("../../../docs/watch-proxying.md", import.meta.url);
+const page = new URL("../../../docs/internals/watch-proxying.md", import.meta.url);
 
 const range = { rangeEnd: Buffer.from("b"), fragment: true };
 const scenarios: readonly (Partial<Program> & { readonly route: RouteName })[] = [
@@ -51,7 +51,7 @@ async function record({ route, ...fields }: (typeof scenarios)[number]): Promise
   return lines.filter((line) => / (->|<-) | crashes$/.test(line)).join("\n");
 }
 
-test("the transcripts of docs/watch-proxying.md are current", async () => {
+test("the transcripts of docs/internals/watch-proxying.md are current", async () => {
   const transcripts: string[] = [];
   for (const scenario of scenarios) transcripts.push(await record(scenario));
   const text = readFileSync(page, "utf8");

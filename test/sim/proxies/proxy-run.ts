@@ -1,4 +1,4 @@
-// Clients, both proxies and three members, connected by HTTP/2. See docs/testing/simulation.md.
+// Clients, both proxies and three members, connected by HTTP/2. See docs/internals/testing/simulation.md.
 import type { MemoryDisk } from "../../../src/platform/base/testing/memory-disk.ts";
 import { checkHistory } from "../../support/history/check-history.ts";
 import { asFailure } from "../cluster/failure.ts";

@@ -1,5 +1,5 @@
 // `npm run crash-states -- [--seed 7] [--states 2000] [--only steady-writes] [--keep failed] [--bin dist/bin]`, see
-// docs/testing/crash-states.md. Exit 1 if a state was wrong.
+// docs/internals/testing/crash-states.md. Exit 1 if a state was wrong.
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { openHarness } from "./harness.ts";

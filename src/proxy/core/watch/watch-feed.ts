@@ -55,7 +55,7 @@ export interface MovableClient extends FeedClient {
 
 /**
  * One stream to a member, which is the only source of its clients' responses. So these have the member's order. After
- * a failure, each watch is created once at another member. docs/watch-proxying.md has examples.
+ * a failure, each watch is created once at another member. docs/internals/watch-proxying.md has examples.
  */
 export class WatchFeed {
   readonly caller: Caller;

@@ -1,5 +1,5 @@
-// Merges identical watches: docs/decisions/0044-watch-feeds.md. Merging only cancels watches at the member, so it
-// cannot fail, and costs the user no request.
+// Merges identical watches: docs/internals/decisions/0044-watch-feeds.md. Merging only cancels watches at the member,
+// so it cannot fail, and costs the user no request.
 import { createHash } from "node:crypto";
 import type { Reservation, Timer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";

@@ -1,4 +1,5 @@
-// Whether a restored cluster takes the place of the proxy's cluster: docs/decisions/0036-proxies-follow-restores.md.
+// Whether a restored cluster takes the place of the proxy's cluster:
+// docs/internals/decisions/0036-proxies-follow-restores.md.
 import { createHash } from "node:crypto";
 import type { ClusterReport } from "../../../wire/http/index.ts";
 import { followLimits } from "../limits.ts";

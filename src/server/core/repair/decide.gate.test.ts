@@ -1,4 +1,5 @@
-// Goal: no combination of facts leads to a decision that breaks a rule of docs/storage.md. The facts are enumerated.
+// Goal: no combination of facts leads to a decision that breaks a rule of docs/internals/storage.md. The facts are
+// enumerated.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";

@@ -1,5 +1,5 @@
-// Decides what a member does about its data. It is pure, and docs/storage.md lists the rules. A plan covers both the
-// WAL and the backend, so nothing is changed for the sake of one while the other would still prevent a start.
+// Decides what a member does about its data. It is pure, and docs/internals/storage.md lists the rules. A plan covers
+// both the WAL and the backend, so nothing is changed for the sake of one while the other would still prevent a start.
 import { humanBytes } from "../../../platform/base/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
 import { chooseRemedy } from "./choose-remedy.ts";

@@ -1,5 +1,5 @@
 // Data is replaced only during a start, before the member joins its cluster. A running member that finds a fault
-// starts again. See docs/decisions/0041-self-repair.md.
+// starts again. See docs/internals/decisions/0041-self-repair.md.
 import type { Clock, DataCondition, Disk, Logger } from "../../../platform/base/index.ts";
 import type { Backend, MigrationProgress } from "../../../store/backend/index.ts";
 import type { DataPosition } from "../../peer/index.ts";

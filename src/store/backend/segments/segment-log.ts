@@ -83,7 +83,7 @@ export interface SegmentChanges {
 /**
  * Manages the segment files that hold the history of one database. Only the active segment receives appends. The
  * descriptors in LevelDB decide which files belong to the history and how much of each is committed, so a file's bytes
- * must be durable before its descriptor is written. See docs/storage.md.
+ * must be durable before its descriptor is written. See docs/internals/storage.md.
  */
 export class SegmentLog implements HistoryLog {
   readonly segments: Segment[] = [];
