@@ -32,7 +32,9 @@ export function nextSteps(written: Written): string[] {
       const own = plan.hosts.find(({ name }) => name === plan.name)!;
       return [
         ...otherHosts(plan, written),
-        `${start}    # on every machine; the cluster is ready once a quorum is running`,
+        plan.hosts.length === 1
+          ? start
+          : `${start}    # on every machine; the cluster is ready once a quorum is running`,
         ...login,
         `${see(own.address)} --cluster`,
       ];

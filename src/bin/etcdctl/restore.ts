@@ -64,6 +64,8 @@ export async function restore(invocation: CliInvocation): Promise<void> {
   checkStoppable(plan);
   await confirm(invocation, "Restore this member?");
   const command = `etcdctl restore --like ${plan.model?.label ?? plan.settings.name}`;
+  // With --like, at least one of the others is restored already, and this machine does not know about the rest.
+  const remaining = plan.model === undefined ? plan.others.join(" and ") : "each member that is not restored yet";
   const options = {
     ...identity,
     waitMs: flags.durationMs("wait"),
@@ -71,7 +73,7 @@ export async function restore(invocation: CliInvocation): Promise<void> {
     reporter,
     storeLog: io.stderr,
     signal: interruption(io),
-    onWaitingForQuorum: () => reporter.info(`Waiting for a majority. On ${plan.others.join(" and ")}: ${command}`),
+    onWaitingForQuorum: () => reporter.info(`Waiting for a majority. On ${remaining}: ${command}`),
     onForeignMember: (name: string) =>
       reporter.info(`${name} runs with different data: restore it too, with the command above`),
   };
@@ -144,9 +146,10 @@ async function memberClientOptions(invocation: CliInvocation, settings: Settings
 function describePlan(plan: RestorePlan, { isListed }: { readonly isListed: boolean }): string[] {
   const { chosen, data, known, members, model, others, service, settings } = plan;
   const listSource = isListed ? "--initial-cluster" : (model?.label ?? describeMembersSource(known.source));
+  const advice = model === undefined ? `: restore them too, with --like ${settings.name}` : "";
   return [
     ...(chosen === undefined ? describeCopy(plan, model!) : describePoint(plan, chosen)),
-    `member    ${settings.name}${others.length === 0 ? ", alone" : ` of a new cluster with ${others.join(", ")}: restore them too, with --like ${model?.label ?? settings.name}`}`,
+    `member    ${settings.name}${others.length === 0 ? ", alone" : ` of a new cluster with ${others.join(", ")}${advice}`}`,
     ...(isConfigured(settings, members)
       ? []
       : [`settings  list other members than ${listSource}, which takes precedence; they are updated`]),
