@@ -7,6 +7,9 @@ export const nodeFlags = [
   // A young generation that fits the CPU cache, together with two malloc arenas instead of one per thread, saves 60 to
   // 80 MB of resident memory after a million puts, without costing CPU time.
   "--max-semi-space-size=8",
+  // V8 14.6 aborts if a garbage collection within a fast API call invalidates the caller's optimized code.
+  // `Buffer.copy` is such a call, and allocates if a buffer of up to 64 bytes is still in V8's heap.
+  "--no-turbo-fast-api-calls",
 ];
 
 /** Completes a shell script of `packaging` that starts Node. */
