@@ -5,8 +5,9 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { CachedChecks } from "./cached-checks.ts";
+import { CachedChecks, type OtherSuite } from "./cached-checks.ts";
 import { removeUnlistedVariables } from "./inputs.ts";
+import type { FileResult } from "./run-file.ts";
 import { createFindings } from "./step-records.ts";
 
 async function setUp(t: TestContext, bodies: Record<string, string>) {
@@ -157,4 +158,32 @@ test("no variable that shortens a test or selects another program reaches a reco
   const env = { ...kept, DURABILITY_ROUNDS: "1", RAFT_RUNS: "1", ETCD_UPSTREAM: "a", NODE_OPTIONS: "b", NEW: "c" };
   removeUnlistedVariables(env);
   assert.deepEqual(env, kept);
+});
+
+test("another suite gets the build of the base, and only its judged passes are reused", async (t) => {
+  const { root, write, env, commit } = await setUp(t, {});
+  write("scripts/build.ts", "");
+  const [inputs, ran] = [{ a: 1, b: 1 } as Record<string, number>, [] as string[]];
+  const prepare = (tree: string, base: string): OtherSuite => {
+    mkdirSync(tree);
+    for (const file of ["a", "b"]) writeFileSync(join(tree, file), "throw process.env.APPLIANCE_TEST_BUILD;");
+    const judge = (result: FileResult): FileResult => {
+      ran.push(result.file);
+      assert.ok(result.output.includes(join(base, "dist/test")), result.output);
+      return { ...result, isPassed: result.file === "a" };
+    };
+    return { files: ["a", "b"], describe: (file) => inputs[file], judge };
+  };
+  const run = async (): Promise<string> => {
+    using checks = new CachedChecks({ root, commit, usesCache: true, print: () => {} });
+    assert.equal(await checks.runOtherSuite({ name: "other", env, findings: createFindings(), prepare }), false);
+    return ran.splice(0).sort().join("");
+  };
+  assert.equal(await run(), "ab");
+  write("test/previous-release/differences.ts", "");
+  assert.equal(await run(), "b");
+  inputs.a = 2;
+  assert.equal(await run(), "ab");
+  write("src/a.ts", "// changed");
+  assert.equal(await run(), "ab");
 });

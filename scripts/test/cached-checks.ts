@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { CommitRecords } from "./commit-records.ts";
 import { hashMachine, hashParts, listTestInputs } from "./inputs.ts";
 import type { ProgressOptions } from "./progress.ts";
-import { runFile } from "./run-file.ts";
+import { type FileResult, runFile } from "./run-file.ts";
 import { type FileRunner, runBatches } from "./run-files.ts";
 import { type Attempt, addTestNames, createFindings, type Findings, StepRecords } from "./step-records.ts";
 import { buildForTests } from "./test-build.ts";
@@ -37,6 +37,19 @@ interface ScriptCheck {
   /** Describes any other input. It is called again after the run, which may have created that input. */
   describeOthers(): unknown;
   run(workspace: string, env: NodeJS.ProcessEnv): Promise<boolean>;
+}
+
+/** Test files in another tree, which start the programs of the base. */
+export interface OtherSuite {
+  readonly files: readonly string[];
+  /** Describes what a file's result depends on besides the base. */
+  describe(file: string): unknown;
+  judge(result: FileResult): FileResult;
+}
+
+interface OtherSuiteStep extends FileStep {
+  /** Creates the directory `tree`. `base` is a copy of the base, with its dependencies. */
+  prepare(tree: string, base: string): OtherSuite;
 }
 
 export class CachedChecks implements Disposable {
@@ -74,6 +87,22 @@ export class CachedChecks implements Disposable {
       return result;
     };
     return runBatches([...due.keys()], run, { ...this.#options, name, tests: findings.tests });
+  }
+
+  runOtherSuite({ name, env = {}, findings, prepare }: OtherSuiteStep): Promise<boolean> {
+    const workspaces = this.#workspaces;
+    const [tree, base] = [join(workspaces.directory, name), workspaces.open("build")];
+    const { files, describe, judge } = prepare(tree, base);
+    const known = hashParts(name, hashMachine({ ...process.env, ...env }), workspaces.hash([]));
+    const findCheck = (file: string): Check => ({ name: file, key: hashParts(known, file, describe(file)) });
+    const due = files.filter((file) => !this.#reuse(findCheck(file), findings));
+    const testEnv = { ...this.#prepareEnvironment([]), ...env, APPLIANCE_TEST_BUILD: buildForTests(base) };
+    const run: FileRunner = async (file) => {
+      const result = judge(await runFile(file, { cwd: tree, env: testEnv }));
+      this.#record(findCheck(file), result, findings);
+      return result;
+    };
+    return runBatches(due, run, { ...this.#options, tree, name, tests: findings.tests });
   }
 
   /** Builds the programs from the base, if the files may need them. */

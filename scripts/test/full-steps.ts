@@ -5,6 +5,7 @@ import { findCommit } from "../build/commit.mjs";
 import type { CachedChecks } from "./cached-checks.ts";
 import { hashFiles } from "./inputs.ts";
 import { keptDirectory, preparePackages } from "./packages.ts";
+import { preparePreviousSuite, testPreviousPackages } from "./previous-tests.ts";
 import type { NamedSteps } from "./recorded-steps.ts";
 import type { Findings } from "./step-records.ts";
 import { startLint, succeeds } from "./steps.ts";
@@ -76,7 +77,12 @@ export function listFullSteps({ scratch, checks }: StepDeps): NamedSteps {
     timing: fileStep("timing"),
     network: fileStep("network"),
     ...Object.fromEntries(upstreamSteps),
+    // Random tests have the size of the gate, as today's versions of them run at the full size.
+    previous: (findings) =>
+      checks.runOtherSuite({ name: "previous", env: { TEST_TIER: "gate" }, findings, prepare: preparePreviousSuite }),
     packages: () => preparePackages(join(scratch, "packages"), "all")(),
+    "previous-packages": ({ tests }) =>
+      testPreviousPackages({ tree: join(scratch, "previous"), cache: join(scratch, "packages"), tests }),
     layouts: packageStep("extended"),
     ansible: packageStep("ansible"),
     guide: () => preparePackages(join(scratch, "packages"), "guide")(),

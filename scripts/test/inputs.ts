@@ -1,7 +1,8 @@
 // The inputs of a check, and their hash, under which its result is kept.
 //
-// Every check depends on the base: all files that Git does not ignore, except the manual, the test files and the tests
-// of the packages. It runs in a copy that has only the base and what it declares, so an undeclared read fails.
+// Every check depends on the base: all files that Git does not ignore, except the manual, the test files, the tests of
+// the packages and the differences from the previous release. It runs in a copy that has only the base and what it
+// declares, so an undeclared read fails.
 import { execFileSync, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { existsSync, globSync, lstatSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
@@ -9,7 +10,7 @@ import { availableParallelism, cpus, release } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { listTestCode } from "./weight.ts";
 
-const outsideBase = /^docs\/|^[^/]*\.md$|\.test\.ts$|^test\/appliance\//;
+const outsideBase = /^docs\/|^[^/]*\.md$|\.test\.ts$|^test\/(appliance|previous-release)\//;
 
 /**
  * The variables that a recorded check gets: where programs and caches are, and how to reach the registries. Others,

@@ -18,8 +18,10 @@ const precompiledFilesMin = 10;
 export type FileRunner = (file: string, worker: number) => Promise<FileResult>;
 
 interface BatchOptions extends ProgressOptions {
-  /** The tree that has the files, and gets dist/costs. @default this repository */
+  /** The tree that gets dist/costs. @default this repository */
   readonly root?: string;
+  /** The tree that has the files. @default root */
+  readonly tree?: string;
   /** Names the file in dist/costs that gets the time of each test file. @default none */
   readonly name?: string;
   /** Receives the names of the tests. */
@@ -35,7 +37,8 @@ interface RunOptions extends BatchOptions {
 
 /** Runs all files, also after a failure. @returns whether every test passed */
 export async function runBatches(files: readonly string[], run: FileRunner, options: BatchOptions): Promise<boolean> {
-  const tree = options.root ?? root;
+  const costs = join(options.root ?? root, "dist/costs");
+  const tree = options.tree ?? options.root ?? root;
   const progress = new Progress(files.length, options);
   for (const batch of schedule(tree, files, availableParallelism())) {
     const waiting = batch.files.values();
@@ -45,7 +48,7 @@ export async function runBatches(files: readonly string[], run: FileRunner, opti
     await Promise.all(Array.from({ length: batch.concurrency }, work));
   }
   const { results } = progress;
-  if (options.name !== undefined && results.length > 0) saveCosts(join(tree, "dist/costs", options.name), results);
+  if (options.name !== undefined && results.length > 0) saveCosts(join(costs, options.name), results);
   if (options.tests !== undefined) for (const { tests } of results) addTestNames(options.tests, tests);
   return results.every(({ isPassed }) => isPassed);
 }
