@@ -42,5 +42,6 @@ test("a member that missed a rotation renews again, and doctor reports one that 
   await m3.restart();
   await site.waitUntilHealthy();
   await awaitCurrentCertificates(site);
-  assert.deepEqual(await listBlocked(), []);
+  // The CA can take a minute to arrive, which m3 reports. The finding ends at its next check after that.
+  await eventually("doctor no longer reports m3", async () => (await listBlocked()).length === 0, hangTimeout);
 });
