@@ -73,6 +73,10 @@ export class Core {
   /** The persisted term and vote. Messages that depend on a newer term or vote wait until it is persisted. */
   durableTerm: number;
   durableVote: bigint;
+  /** The commit index of the last synced write. */
+  durableCommit = 0;
+  /** A commit index that must be synced before the log takes it. See `mustSyncCommit`. */
+  commitToSync = 0;
   readStates: ReadState[] = [];
   /** See `RaftNode.replicatedIndex`. */
   replicatedIndex = 0;

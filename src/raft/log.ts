@@ -272,8 +272,12 @@ export class RaftLog {
 
   /** Whether the log has a configuration change that is committed but not yet applied. */
   hasUnappliedConfChange(): boolean {
-    const from = Math.max(this.#applied, this.#baseIndex);
-    for (let index = from + 1; index <= this.#committed; index++) {
+    return this.hasConfChange(this.#applied, this.#committed);
+  }
+
+  /** Whether an entry after index `after`, up to and including `last`, is a configuration change. */
+  hasConfChange(after: number, last: number): boolean {
+    for (let index = Math.max(after, this.#baseIndex) + 1; index <= last; index++) {
       if (this.#entries[index - this.firstIndex]!.type !== EntryType.normal) return true;
     }
     return false;

@@ -273,8 +273,8 @@ export class RaftNode {
     this.#readies.persisted(ready);
     const { role, log } = this.#core;
     if (role.kind !== "leader") return;
-    const own = role.progress.get(this.#core.id);
-    if (own?.maybeUpdate(log.durable)) maybeCommit(this.#core, role);
+    role.progress.get(this.#core.id)?.maybeUpdate(log.durable);
+    maybeCommit(this.#core, role);
   }
 
   /**

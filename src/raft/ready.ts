@@ -49,7 +49,10 @@ export interface Ready {
   readonly committed: readonly Entry[];
   /** Reads that may be served once their index is applied. */
   readonly readStates: readonly ReadState[];
-  /** True if the write has entries, a snapshot, or a new term or vote. A new commit index alone needs no sync. */
+  /**
+   * True if the write has entries, a snapshot, or a new term or vote. A new commit index alone needs no sync, unless a
+   * leader of two voters commits a configuration change.
+   */
   readonly mustSync: boolean;
 }
 
@@ -85,13 +88,13 @@ export class ReadyBuilder {
       log.hasUnstable ||
       log.pendingSnapshot !== undefined ||
       this.#commitDue ||
-      this.#electionChanged()
+      this.#hardStateMustSync()
     );
   }
 
   /** Includes a new commit index in the next Ready. */
   flushCommit(): void {
-    this.#commitDue = this.#core.log.committed !== this.#hardState.commit;
+    this.#commitDue = this.#core.log.committed > this.#hardState.commit;
   }
 
   make(): Ready {
@@ -119,6 +122,7 @@ export class ReadyBuilder {
     if (ready.hardState !== undefined) {
       this.#core.durableTerm = ready.hardState.term;
       this.#core.durableVote = ready.hardState.vote;
+      if (ready.mustSync) this.#core.durableCommit = ready.hardState.commit;
     }
     if (ready.snapshot !== undefined) log.snapshotStable(ready.snapshot);
     const last = ready.entries.at(-1);
@@ -129,20 +133,22 @@ export class ReadyBuilder {
     const { log, outbox } = this.#core;
     const entries = log.hasUnstable ? log.unstable() : noEntries;
     const snapshot = log.pendingSnapshot;
-    const mustSync = entries.length > 0 || snapshot !== undefined || this.#electionChanged();
+    const mustSync = entries.length > 0 || snapshot !== undefined || this.#hardStateMustSync();
     const hardState = mustSync || this.#commitDue ? this.#takeHardState() : undefined;
     return { hardState, entries, snapshot, messages: outbox.takeAfterSync(), mustSync };
   }
 
-  #electionChanged(): boolean {
-    return this.#core.term !== this.#hardState.term || this.#core.vote !== this.#hardState.vote;
+  #hardStateMustSync(): boolean {
+    const { term, vote, commitToSync } = this.#core;
+    return term !== this.#hardState.term || vote !== this.#hardState.vote || commitToSync > this.#hardState.commit;
   }
 
   #takeHardState(): HardState | undefined {
     this.#commitDue = false;
-    const { term, vote, log } = this.#core;
-    if (!this.#electionChanged() && log.committed === this.#hardState.commit) return undefined;
-    this.#hardState = { term, vote, commit: log.committed };
+    const { term, vote, log, commitToSync } = this.#core;
+    const commit = Math.max(log.committed, commitToSync);
+    if (!this.#hardStateMustSync() && commit === this.#hardState.commit) return undefined;
+    this.#hardState = { term, vote, commit };
     return this.#hardState;
   }
 

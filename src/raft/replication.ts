@@ -2,6 +2,7 @@
 
 import { type Core, hex, type LeaderState } from "./core.ts";
 import { countBytes } from "./log.ts";
+import { listVoters } from "./membership.ts";
 import type { Progress } from "./progress.ts";
 import { quorumIndex } from "./quorum.ts";
 import { confirmPendingReads } from "./reads.ts";
@@ -96,8 +97,22 @@ export function maybeCommit(core: Core, leader: LeaderState): boolean {
   const index = quorumIndex(core.membership, (id) => leader.progress.get(id)?.match ?? 0);
   if (!Number.isFinite(index) || index <= core.log.committed) return false;
   if (!core.log.matches(index, core.term)) return false;
+  if (mustSyncCommit(core, leader, index)) {
+    core.commitToSync = index;
+    return false;
+  }
   core.log.commitTo(index);
   leader.broadcastDue = true;
   confirmPendingReads(core, leader);
   return true;
+}
+
+/**
+ * A member that learns of its removal never votes again. If the other of two voters then lost the commit index in a
+ * power failure, it would need that vote forever. So a leader of two voters syncs the commit index of a configuration
+ * change before any member can learn of it. Larger clusters have a quorum without the removed member.
+ */
+function mustSyncCommit({ log, membership, durableCommit }: Core, leader: LeaderState, index: number): boolean {
+  const known = Math.max(log.committed, durableCommit);
+  return leader.pendingConfIndex > known && listVoters(membership).length === 2 && log.hasConfChange(known, index);
 }

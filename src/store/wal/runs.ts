@@ -5,6 +5,8 @@ import type { Entry, HardState } from "../../raft/index.ts";
 export interface AppendBatch {
   readonly hardState?: HardState | undefined;
   readonly entries: readonly Entry[];
+  /** Whether even a new commit index alone is synced. */
+  readonly mustSync?: boolean;
 }
 
 /** Appends one run; resolves when it is durable. */

@@ -47,6 +47,14 @@ test("a commit index written alone is durable once the WAL is synced", async () 
   await assert.rejects(wal.sync(), hasKind("closed"));
 });
 
+test("a commit index written alone is durable at once with mustSync", async () => {
+  const disk = await newDisk();
+  const wal = await create(disk);
+  await wal.append({ entries: [entry(1)], hardState: hardState(0) });
+  await wal.append({ entries: [], hardState: hardState(1), mustSync: true });
+  assert.equal((await readBack(disk.crashed({ unsynced: "lost" }))).hardState.commit, 1);
+});
+
 test("opening a directory without a WAL reports that", async () => {
   await assert.rejects(open(await newDisk()), WalMissingError);
 });

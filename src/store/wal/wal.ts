@@ -112,8 +112,8 @@ export class Wal {
 
   /**
    * Appends the entries and then the hard state, and resolves once they are durable. If only the commit index changed,
-   * it resolves without a sync. Appends resolve in order. If the first entry's index is already in the WAL, the new
-   * entries replace the old ones from that index on.
+   * it resolves without a sync, unless `mustSync` is set. Appends resolve in order. If the first entry's index is
+   * already in the WAL, the new entries replace the old ones from that index on.
    *
    * Entries that total more than `runBytes` are written in several runs. Until such an append resolves, the caller must
    * neither change the entries nor append anything else.
@@ -146,7 +146,7 @@ export class Wal {
       lastIndex = entry.index;
     }
     if (moves) encoder.hardState(state);
-    return this.#submit({ lastIndex, hardState: state }, entries.length > 0 || votes);
+    return this.#submit({ lastIndex, hardState: state }, entries.length > 0 || votes || batch.mustSync === true);
   }
 
   /**

@@ -202,12 +202,12 @@ export class RaftLoop {
    * Writes a Ready to disk. If the member crashes after a snapshot is logged but before `restoreSnapshot` has replaced
    * the state, the next startup completes the replacement.
    */
-  async #append({ entries, hardState, snapshot }: Ready): Promise<void> {
+  async #append({ entries, hardState, snapshot, mustSync }: Ready): Promise<void> {
     const { wal, clock } = this.#deps;
     if (snapshot !== undefined) await this.#outputs.saveSnapshot(snapshot);
     this.#writingSinceMs = clock.monotonicMs();
     try {
-      await wal.append({ entries, hardState });
+      await wal.append({ entries, hardState, mustSync });
     } finally {
       this.#writingSinceMs = undefined;
     }
