@@ -199,16 +199,17 @@ export class SimulatedTransport implements PeerTransport {
   /** As seen by a receiver: some time after this process dies the connection breaks, even between two chunks. */
   async *#whileAlive(pieces: AsyncIterable<Buffer>, { incarnation: receiver }: Endpoint): AsyncGenerator<Buffer> {
     const { incarnation } = this.#deps;
+    const sides = { worker: incarnation, waiter: receiver };
     const iterator = pieces[Symbol.asyncIterator]();
     try {
       for (;;) {
-        const next = await unlessDead(iterator.next(), { worker: incarnation, waiter: receiver });
+        const next = await unlessDead(iterator.next(), sides);
         if (next.done === true) return;
         yield next.value;
       }
     } finally {
-      // Operations of a dead process never complete.
-      if (!incarnation.isOver) await iterator.return?.();
+      // Operations of a dead process never complete, and the sender may also die while it closes its files.
+      if (!incarnation.isOver) await unlessDead(Promise.resolve(iterator.return?.()), sides);
     }
   }
 
