@@ -14,6 +14,8 @@ const slackMs = 2_200;
 const failoverMs = 3_000;
 /** The windows of a client's stream that a proxy may buffer in addition. */
 const bufferedWindows = 32;
+/** How long the watches of a moved stream may need to catch up: a member's replay interval, and some round trips. */
+const moveMs = 150;
 
 interface Pair {
   readonly program: Program;
@@ -49,9 +51,19 @@ function findFirstFaultMs({ features, crashMs }: Program): number {
 function mayHaveMoved({ program, client, run }: Pair, atMs: number): boolean {
   if (atMs >= findFirstFaultMs(program)) return true;
   // A stream of the gRPC proxy leaves a shared feed when it changes its watches, or is slow.
-  const [first] = client.requests;
-  const hasChanged = client.requests.some((one) => one !== first && one.kind !== "progress" && one.atMs <= atMs);
-  return run.route === "grpc" && (hasChanged || client.readIntervalMs > 0);
+  return run.route === "grpc" && (listChangesMs(client).some((one) => one <= atMs) || client.readIntervalMs > 0);
+}
+
+/** When the client creates or cancels a watch after its first one. */
+function listChangesMs({ requests }: ClientProgram): number[] {
+  return requests.slice(1).flatMap(({ kind, atMs }) => (kind === "progress" ? [] : atMs));
+}
+
+/** Whether a notice at this time follows a compaction that came while the stream was leaving a shared feed. */
+function isCompactedWhileMoving({ program, client, run }: Pair, atMs: number): boolean {
+  const changesMs = listChangesMs(client).filter((changeMs) => atMs <= changeMs + moveMs);
+  const isCompactedSince = (changeMs: number) => program.compactionsMs.some((one) => changeMs <= one && one <= atMs);
+  return run.route === "grpc" && changesMs.some(isCompactedSince);
 }
 
 function compareEnd(pair: Pair): void {
@@ -81,7 +93,10 @@ function compareCompactions(pair: Pair): void {
   for (const { nth, atMs } of seen.needlessCompactions) {
     // Progress gives a stream its positions before it leaves by choice, but not with 3.4, or while it is withheld.
     const lacksProgress = program.features.has("upstream 3.4") || client.readIntervalMs > 0 || hasFutureStart(program);
-    const isExcused = atMs >= findFirstFaultMs(program) || (lacksProgress && mayHaveMoved(pair, atMs));
+    const isExcused =
+      atMs >= findFirstFaultMs(program) ||
+      (lacksProgress && mayHaveMoved(pair, atMs)) ||
+      isCompactedWhileMoving(pair, atMs);
     if (isExcused)
       run.world.count(`quiet watch compacted after a ${atMs >= findFirstFaultMs(program) ? "failover" : "change"}`);
     check(isExcused, "a watch that has missed nothing is not compacted", `watch ${nth} at ${atMs.toFixed()}`);
