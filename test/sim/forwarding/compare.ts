@@ -109,9 +109,9 @@ function hasFutureStart({ clients }: Program): boolean {
 
 function compareWaits({ program, client, seen, expected, check }: Pair): void {
   const endMs = Math.min(seen.ended?.atMs ?? Infinity, client.closeMs, program.durationMs + drainMs);
-  // Large responses share the link to the member with those of other clients.
-  const isLarge = listWatches(client).some((watch) => isHeavy(watch) && watch.key.includes("large"));
-  if (isLarge) return;
+  // Bandwidth is limited per connection, so behind a proxy a heavy stream shares it with all large responses.
+  const hasLarge = program.clients.flatMap(listWatches).some((watch) => isHeavy(watch) && watch.key.includes("large"));
+  if (hasLarge && listWatches(client).some(isHeavy)) return;
   for (const [what, { dueMs, cameMs = endMs }] of seen.waits) {
     const other = expected.waits.get(what);
     // A member ignores a progress request while a watch lags or has not begun, which depends on milliseconds.
