@@ -11,6 +11,8 @@ export class Faults implements Observer {
   readonly mix;
   /** The members that may crash. */
   victims: readonly Host[] = [];
+  /** Whether the next response arrives in any case. */
+  sparesNextResponse = false;
   readonly #site: Site;
   readonly #killedAt = new Set<string>();
   #crashesLeft: number;
@@ -49,7 +51,10 @@ export class Faults implements Observer {
   losesResponse(isChange: boolean): boolean {
     const { random, loop, count } = this.#site;
     const { lostChangesPerMille, lostReadsPerMille } = this.mix;
-    if (this.#lossesLeft === 0 || !chance(random, isChange ? lostChangesPerMille : lostReadsPerMille)) return false;
+    const isDrawn = this.#lossesLeft > 0 && chance(random, isChange ? lostChangesPerMille : lostReadsPerMille);
+    const isLost = isDrawn && !this.sparesNextResponse;
+    this.sparesNextResponse = false;
+    if (!isLost) return false;
     this.#lossesLeft--;
     count(`lost response to a ${isChange ? "change" : "query"}`);
     if (!isChange) this.#excusedUntilMs = Math.max(this.#excusedUntilMs, loop.nowMs);

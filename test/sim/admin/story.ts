@@ -93,8 +93,11 @@ export class Story {
       operator.program = this.#former?.program;
       const disturber = this.#former ? { reaches: (point: string) => this.#killsFormer(point) } : faults;
       operator.observers = [this.#safety, disturber, ...(this.reader ? [this.reader] : [])];
-      // Otherwise the other cluster would be the first to respond.
-      if (this.#stranger !== undefined) await site.until(() => host.isServing && !faults.excuses(loop.nowMs));
+      if (this.#stranger !== undefined) {
+        // The first member list decides the cluster, so it must not come from the other one.
+        await site.until(() => host.isServing && !faults.excuses(loop.nowMs));
+        faults.sparesNextResponse = true;
+      }
       const beganMs = loop.nowMs;
       const outcome = await operator.run(host, [...args, ...this.login]);
       const { exit, lines } = outcome;
