@@ -47,6 +47,7 @@ export class ModelCluster {
   compactRevision = 0;
   hasTokenExpired = false;
   isReverted = false;
+  #historyBeforeRevert: (readonly Change[] | undefined)[] | undefined;
   readonly #world: World;
   readonly #version: string;
 
@@ -69,6 +70,11 @@ export class ModelCluster {
 
   get revision(): number {
     return this.history.length - 1;
+  }
+
+  /** The history that a response at this revision is from. A slow client may read it only after a revert. */
+  findHistory(revision: number): (readonly Change[] | undefined)[] {
+    return revision > this.revision ? (this.#historyBeforeRevert ?? this.history) : this.history;
   }
 
   listWatches(member?: ModelMember): WatchKind[] {
@@ -101,6 +107,7 @@ export class ModelCluster {
   /** Restarts all members at their first revision, with the same cluster ID. */
   revert(): void {
     for (const member of this.members) this.crash(member);
+    this.#historyBeforeRevert = this.history;
     this.histories.set(clusterId, this.history.slice(0, 2));
     this.compactRevision = 0;
     this.isReverted = true;

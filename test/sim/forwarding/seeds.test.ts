@@ -20,6 +20,10 @@ test("the first seeds pass all checks, reach every rare state, and repeat exactl
   assert.equal((await passingRuns([seed], options))[0]!.traceDigest, traceDigest);
 });
 
+test("seeds that have failed before pass", async () => {
+  await passingRuns([75_117_777, 345_160_312, 389_295_766], options);
+});
+
 test("further seeds pass all checks", async () => {
   await passingRuns(testSeeds(byTier({ gate: 20, full: 100, explore: 1_000 })), options);
 });

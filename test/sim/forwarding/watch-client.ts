@@ -175,7 +175,7 @@ export class WatchClient {
     // After a failover, the next member may lag behind the one that has served the put.
     const isAfterPut = revision >= creation.putRevision || this.#deps.cluster.members.some(({ process }) => !process);
     this.#check(isAfterPut, "a watch begins after its client's writes", `at ${revision}`);
-    this.model.onCreated(creation.request, response);
+    this.model.onCreated(creation.request, response, this.#deps.cluster.findHistory(revision));
     Object.assign(creation, { id: response.watchId, watcher: this.model.watchers.get(response.watchId) });
     if (creation.isCancelWanted) this.#cancel(nth);
   }

@@ -39,12 +39,17 @@ export class WatchModel {
     this.#check(isInOrder, "nothing comes between fragments", `a response for watch ${watchId}`);
   }
 
-  onCreated(request: etcdserverpb.WatchCreateRequest, { watchId, header }: Response): void {
+  /** @param history - By default, the current history of the cluster that has responded. */
+  onCreated(
+    request: etcdserverpb.WatchCreateRequest,
+    { watchId, header }: Response,
+    history = this.#members.histories.get(header!.clusterId)!,
+  ): void {
     const isRight = !this.watchers.has(watchId) && (request.watchId === 0n || request.watchId === watchId);
     this.#check(isRight, "a watch gets a free ID, or the requested one", `${watchId}`);
     this.watchers.set(watchId, {
       request,
-      history: this.#members.histories.get(header!.clusterId)!,
+      history,
       nextRevision: Number(request.startRevision) || header!.revision + 1,
       servedMs: this.#world.loop.nowMs,
     });
