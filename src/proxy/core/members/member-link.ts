@@ -178,6 +178,12 @@ export class MemberLink implements MemberConnection {
     return isHealthy;
   }
 
+  /** Reports replace probes. But late probes raise the timeout for silence, and only a fast one lowers it again. */
+  noteHealthyReport(): void {
+    this.monitor.noteProgress();
+    if (this.path.silenceMs > policyLimits.silenceMs) void this.makesProgress();
+  }
+
   pseudoHeaders(method: string, path: string): HeaderPair[] {
     return [
       [":method", method],

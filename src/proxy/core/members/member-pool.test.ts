@@ -257,6 +257,24 @@ test("while all members are slow, no call is cancelled and no connection is open
   assert.deepEqual([(await call(put)).result, a.dials.length, b.dials.length], ["a", 1, 1]);
 });
 
+test("after all members were slow, probes end again, and a watch leaves a silent member as soon as before", async (t) => {
+  const { a, b, pool, pass, call, connect } = setUp(t);
+  await connect();
+  const cancel = t.mock.fn();
+  pool.members[0]!.dialer.links[0]!.use({ ...methodAt(watch).use, requestBytes: 0, cancel });
+  a.callMs = 9_000;
+  a.quorumMs = b.quorumMs = 3_000;
+  await call(put);
+  a.quorumMs = b.quorumMs = 0;
+  await pass(10_000);
+  const requestCount = a.requests.length;
+  await pass(30_000);
+  assert.deepEqual([a.requests.length, cancel.mock.callCount()], [requestCount, 0]);
+  faults.silent(a);
+  await pass(3_500);
+  assert.ok(cancel.mock.callCount() > 0);
+});
+
 test("a stalled member is used again when it has recovered", async (t) => {
   const { a, pool, pass, call, connect } = setUp(t);
   await connect();

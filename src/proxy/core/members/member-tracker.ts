@@ -231,7 +231,7 @@ export class MemberTracker implements Member {
       onLine: (state) => {
         if (!link.isOpen) return false;
         if (state !== undefined) this.#update({ kind: "report", state }, sentMs);
-        if (this.health === "fit") link.monitor.noteProgress();
+        if (this.health === "fit") link.noteHealthyReport();
         return hasHeartbeats === isInUse();
       },
     });
