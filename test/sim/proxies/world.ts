@@ -23,6 +23,8 @@ type Incident = FaultClass | "leader loss" | "member start";
 /** For this long after an incident, timeouts may still expire because of it. */
 const aftermathMs = 8_000;
 const serviceMsMax = 5_000;
+/** A probe gets time for the large requests before it, so only the liveness check finds that their member is silent. */
+const behindLargeWritesMsMax = 7_000;
 
 /** What all parts of a run share: time, randomness, connections, and the record of what may excuse an error. */
 export class World {
@@ -93,7 +95,8 @@ export class World {
 
   /** Whether something that has been due since this time is late, although the cluster could have served it. */
   isOverdue(sinceMs: number): boolean {
-    return this.loop.nowMs - Math.max(sinceMs, this.healthySinceMs) > serviceMsMax;
+    const limitMs = this.has("large values") && this.had(["member"]) ? behindLargeWritesMsMax : serviceMsMax;
+    return this.loop.nowMs - Math.max(sinceMs, this.healthySinceMs) > limitMs;
   }
 
   async requireService<T>(what: string, work: Promise<T>): Promise<T> {
