@@ -52,7 +52,11 @@ export class Operator {
     const [, index, name] = /after log index (\d+).*: on (\w+), run/.exec(remedy) ?? [];
     const hasQuorum = machines.some((one) => one.running?.member.raft.isLeader);
     const applicable = hasQuorum ? remedy : remedy.replace(/if other members have a quorum.*; otherwise/, "");
-    const command = /touch|cluster recover|init --replace|snapshot salvage|systemctl restart/.exec(applicable)?.[0];
+    // A repair whose marker is damaged while it exchanges the WAL looks like a wrong `--wal-dir`.
+    const command =
+      hasQuorum && remedy.includes("if other members run, replace this one")
+        ? "init --replace"
+        : /touch|cluster recover|init --replace|snapshot salvage|systemctl restart/.exec(applicable)?.[0];
     count(`remedy: ${command}`);
     if (command === "touch") {
       this.#giveUp(Number(index));
