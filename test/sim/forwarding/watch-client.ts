@@ -172,10 +172,12 @@ export class WatchClient {
     this.#noteCame(`creation ${nth}`);
     if (response.canceled) return;
     const { revision } = response.header!;
-    // After a failover, the next member may lag behind the one that has served the put.
-    const isAfterPut = revision >= creation.putRevision || this.#deps.cluster.members.some(({ process }) => !process);
+    const { cluster } = this.#deps;
+    // After a failover, the next member may lag behind the one that has served the put. A revert undoes the put.
+    const isAfterPut =
+      revision >= creation.putRevision || cluster.isReverted || cluster.members.some(({ process }) => !process);
     this.#check(isAfterPut, "a watch begins after its client's writes", `at ${revision}`);
-    this.model.onCreated(creation.request, response, this.#deps.cluster.findHistory(revision));
+    this.model.onCreated(creation.request, response, cluster.findHistory(revision));
     Object.assign(creation, { id: response.watchId, watcher: this.model.watchers.get(response.watchId) });
     if (creation.isCancelWanted) this.#cancel(nth);
   }
