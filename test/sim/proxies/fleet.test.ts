@@ -29,13 +29,14 @@ async function startCluster(world: World) {
       await world.loop.sleep(500);
       return route;
     },
-    async watch(route: Route, keys: readonly string[], startRevision = 0n) {
+    async watch(route: Route, keys: readonly string[], { startRevision = 0n, requiresLeader = false } = {}) {
       const login = await accounts.logIn("reader");
       const stream = new CheckedStream(await route.connect(), {
         route,
         members,
         accounts,
         login,
+        requiresLeader,
         name: `watch${streams.length}`,
       });
       for (const key of keys) stream.create({ key: Buffer.from(key), startRevision });
@@ -153,7 +154,8 @@ for (const extra of [0, 1]) {
     simulate([], async ({ world, members, addProxy, watch, write, countWatchers }) => {
       const route = await addProxy("grpc");
       const keys = ["common", ...Array.from({ length: count - 1 }, (_, n) => `quiet${n}`)];
-      await Promise.all([keys, keys, keys.toReversed()].map((own) => watch(route, own, BigInt(members.revision + 1))));
+      const startRevision = BigInt(members.revision + 1);
+      await Promise.all([keys, keys, keys.toReversed()].map((own) => watch(route, own, { startRevision })));
       await world.loop.sleep(proxyLimits.unsharedMs + 1_000);
       assert.equal(countWatchers(), extra === 0 ? count : 3 * count);
       await write(7);
@@ -176,6 +178,24 @@ test("gRPC proxy: a stream shares nothing while it has a watch of its own, and k
     first.cancel(1n);
     await write(7);
     assert.equal(countWatchers(), 3);
+  }));
+
+test("gRPC proxy: a stream that requires a leader survives an election in which it cancels its only shared watch", () =>
+  simulate([], async ({ world, members, addProxy, watch, write, countWatchers }) => {
+    const route = await addProxy("grpc");
+    const open = () => watch(route, ["common"], { requiresLeader: true });
+    const [first] = [await open(), await open()];
+    await write(7);
+    assert.equal(countWatchers(), 1);
+    members.network.setConditions({ ...healthyLink, isCut: true });
+    await world.until(() => members.machines.every(({ running }) => running!.member.raft.leader === 0n));
+    first.cancel(0n);
+    await world.loop.sleep(100);
+    first.create({ key: Buffer.from("own") });
+    await world.loop.sleep(100);
+    members.network.setConditions(healthyLink);
+    await write(3);
+    assert.equal(first.model.watchers.size, 1);
   }));
 
 test("gRPC proxy: a client that stops reading delays no other, and shares again when it has caught up", () =>

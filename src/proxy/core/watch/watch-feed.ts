@@ -107,6 +107,8 @@ export class WatchFeed {
   add(client: MovableClient, from?: WatchFeed): void {
     const groups = Map.groupBy(client.listWatchers(), (watcher) => watcher.watch ?? watcher);
     from?.remove(client);
+    // As after a failover, the header shows that the client's stream is open, even if it has no watch.
+    this.header = from?.header ?? this.header;
     this.clients.add(client);
     for (const watchers of groups.values()) this.create(watchers);
   }
