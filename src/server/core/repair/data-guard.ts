@@ -198,7 +198,9 @@ export class DataGuard {
     };
     const isLearner = cluster.isLearner(this.#surveyor.memberId);
     const needsHashes = (assumed: ClusterFacts): boolean => decide({ ...own, cluster: assumed }).kind === "repair";
-    return { ...own, cluster: await surveyCluster(own, { sources, isLearner, needsHashes }) };
+    const surveyed = await surveyCluster(own, { sources, isLearner, needsHashes });
+    // Logs grow during the survey. With its earlier log end, each member would refer the operator to another.
+    return { ...own, cluster: surveyed, position: { ...own.position!, last: this.#deps.position().last } };
   }
 
   async #compare(): Promise<void> {
