@@ -35,7 +35,7 @@ interface DataGuardDeps extends Omit<ScrubberDeps, "writeEntry"> {
   readonly cluster: Cluster;
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
-  readonly raft: Pick<RaftView, "isLeader">;
+  readonly raft: Pick<RaftView, "isLeader" | "leader">;
   readonly leadership: Pick<Leadership, "transferLeadership">;
   position(): DataPosition;
 }
@@ -177,18 +177,20 @@ export class DataGuard {
   }
 
   async #gatherFacts(cause: string): Promise<Facts> {
-    const { repair, state, cluster, log } = this.#deps;
+    const { repair, state, cluster, log, raft } = this.#deps;
     const { sources } = repair.deps;
     const lastIndex = (await log.files.newestIndex()) ?? 0;
     // Without a snapshot no entry is examined: see `writesV2Key`.
     const mayBeMigrated = lastIndex === 0 && (await hasV2Keys(state.backend).catch(() => true));
+    // A damaged WAL is renewed before a replay, and that needs a leader.
+    const isLogBlocked = this.#scrubber.logDamage !== undefined && raft.leader === 0n;
     const own: Facts = {
       log: { kind: "intact" },
       position: this.#deps.position(),
       others: this.#others,
       ...repair.policy,
       backend: { kind: "damaged", cause, opens: true },
-      replayable: mayBeMigrated ? undefined : await findReplayable(repair.deps, lastIndex),
+      replayable: mayBeMigrated || isLogBlocked ? undefined : await findReplayable(repair.deps, lastIndex),
       backendBytes: state.store.sizeBytes,
       freeBytes: await findRepairSpace(repair.deps),
       forcedBy: undefined,
