@@ -55,3 +55,9 @@ test("an unknown member list is not an empty one, and what depends on it has the
   const options = { names: ["m1"], isInverted: false, isDeadOnly: false, keepsProxies: false };
   assert.throws(() => planRemoval(seen, options), reason);
 });
+
+test("a failed query is an error for the operator, which names its source", async (t) => {
+  const endpoint = await startMember(t, { clusterId: 1n, memberId: 1n });
+  const { alarms } = await observeAt(t, endpoint, ["alarms"]);
+  assert.throws(() => known(alarms), { name: "AdminError", message: new RegExp(`^cannot query ${endpoint}: .`) });
+});

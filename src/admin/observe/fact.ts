@@ -1,3 +1,5 @@
+import { AdminError } from "../error.ts";
+
 /** Something that was observed, with its source, or the reason why it is unknown. Unknown never means absent. */
 export type Fact<T> =
   | { readonly isKnown: true; readonly value: T; readonly source: string }
@@ -14,6 +16,7 @@ export async function observe<T>(source: string, query: () => Promise<T>): Promi
     return { isKnown: true, value: await query(), source };
   } catch (reason) {
     if (!(reason instanceof Error)) throw reason;
-    return { isKnown: false, reason };
+    if (reason instanceof AdminError) return { isKnown: false, reason };
+    return { isKnown: false, reason: new AdminError(`cannot query ${source}: ${reason.message}`, { cause: reason }) };
   }
 }

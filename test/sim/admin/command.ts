@@ -70,9 +70,13 @@ export class Command {
     const [site, host] = [this.#site, this.#host];
     site.trace.add(site.mask(`${host.name}$ etcdctl ${args.join(" ")}`));
     this.#release = site.loop.hold();
-    const exit = await commands.run(this, () =>
-      withSystem(this.#createSystem(), () => program(args, this.#createIo())),
-    );
+    const exit = await commands
+      .run(this, () => withSystem(this.#createSystem(), () => program(args, this.#createIo())))
+      .catch((error: unknown) => {
+        // Time must go on, so that the run ends and reports the error.
+        this.#release?.();
+        throw error;
+      });
     this.#hasExited = true;
     // The code of a killed command runs on until it has released its locks. What it has written since is undone.
     if (this.#filesAtKill !== undefined) restoreFiles(host.directory, this.#filesAtKill);
