@@ -18,7 +18,7 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
   {
     name: "a resumed watch ends as compacted although only its repeated revision is",
     file: `${watch}/watch-feed.ts`,
-    find: "if (ahead.length > 0) this.create(ahead, { isExact: true });",
+    find: "if (ahead.length > 0) this.create(ahead, { isExact: ahead.some((one) => one.nextRevision === lowest) });",
     replace: "",
     script: "test/sim/proxies/fleet.test.ts",
   },
