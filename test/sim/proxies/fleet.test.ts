@@ -189,6 +189,7 @@ test("gRPC proxy: a stream that requires a leader survives an election in which 
     assert.equal(countWatchers(), 1);
     members.network.setConditions({ ...healthyLink, isCut: true });
     await world.until(() => members.machines.every(({ running }) => running!.member.raft.leader === 0n));
+    // These pauses are simulated time. Each request must reach a member while there is still no leader.
     first.cancel(0n);
     await world.loop.sleep(100);
     first.create({ key: Buffer.from("own") });

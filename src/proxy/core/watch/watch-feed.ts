@@ -281,6 +281,7 @@ export class WatchFeed {
       // A watcher that is ahead of its watch may need none of the compacted revisions.
       const lowest = Math.max(compactRevision, nextRevision + 1, Number(startRevision) + 1);
       const ahead = [...watch.watchers].filter((one) => one.nextRevision >= lowest && !one.client.isInsideResponse);
+      // The new watch repeats the last revision, as after a failover, unless it would then start before `lowest`.
       if (ahead.length > 0) this.create(ahead, { isExact: ahead.some((one) => one.nextRevision === lowest) });
     }
     for (const watcher of watch.watchers) watcher.client.onNotice(watcher, response);
