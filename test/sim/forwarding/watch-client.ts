@@ -25,8 +25,8 @@ export interface Transcript {
 
 interface Creation {
   readonly request: etcdserverpb.WatchCreateRequest;
-  /** The revision of the client's put before it. */
-  readonly putRevision: number;
+  /** The header of the client's put before it. */
+  readonly put: etcdserverpb.ResponseHeader | undefined;
   id?: bigint;
   watcher?: ModelWatcher;
   isCancelWanted?: boolean;
@@ -95,7 +95,7 @@ export class WatchClient {
 
   async #create({ watch, start }: Request & { kind: "create" }): Promise<void> {
     const { cluster } = this.#deps;
-    const putRevision = start === "after a put" ? await this.#put() : 0;
+    const put = start === "after a put" ? await this.#put() : undefined;
     const { revision, compactRevision } = cluster;
     const starts = {
       now: 0,
@@ -105,18 +105,18 @@ export class WatchClient {
     };
     const startRevision = BigInt(typeof start === "number" ? Math.max(1, revision + start) : starts[start]);
     const request = WatchCreateRequest.create({ ...watch, startRevision });
-    this.#expect(`creation ${this.#creations.push({ request, putRevision }) - 1}`);
+    this.#expect(`creation ${this.#creations.push({ request, put }) - 1}`);
     if (this.isOpen) this.#send({ createRequest: request });
   }
 
-  /** @returns 0 if it fails */
-  #put(): Promise<number> {
+  /** @returns nothing if it fails */
+  #put(): Promise<etcdserverpb.ResponseHeader | undefined> {
     const { connection } = this.#deps;
     return new Promise((resolve) => {
-      if (!connection.isOpen) return resolve(0);
+      if (!connection.isOpen) return resolve(undefined);
       const call = connection.call(Put, [], {
-        onResponse: ({ header }) => resolve(header!.revision),
-        onEnd: () => resolve(0),
+        onResponse: ({ header }) => resolve(header),
+        onEnd: () => resolve(undefined),
       });
       call.send(Put.request.create({ key: Buffer.from("unwatched") }));
       call.finish();
@@ -173,9 +173,12 @@ export class WatchClient {
     if (response.canceled) return;
     const { revision } = response.header!;
     const { cluster } = this.#deps;
+    const { put } = creation;
     // After a failover, the next member may lag behind the one that has served the put. A revert undoes the put.
-    const isAfterPut =
-      revision >= creation.putRevision || cluster.isReverted || cluster.members.some(({ process }) => !process);
+    const hasFailedOver = cluster.members.some(
+      ({ id, process, hasNoLeader }) => !process || (hasNoLeader && id === put?.memberId),
+    );
+    const isAfterPut = revision >= (put?.revision ?? 0) || cluster.isReverted || hasFailedOver;
     this.#check(isAfterPut, "a watch begins after its client's writes", `at ${revision}`);
     this.model.onCreated(creation.request, response, cluster.findHistory(revision));
     Object.assign(creation, { id: response.watchId, watcher: this.model.watchers.get(response.watchId) });
