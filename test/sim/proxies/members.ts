@@ -97,6 +97,7 @@ export class Members {
     );
     const hasQuorum = well.some(({ id }) => well.length >= 2 && well.every(({ raft }) => raft.leader === id));
     const isDisturbed = incidents.get("slowness") === Infinity || this.#world.had(["outage"]);
+    if (!hasQuorum) this.#world.leaderlessMs = loop.nowMs;
     if (!hasQuorum || isDisturbed) this.#world.healthySinceMs = loop.nowMs;
     loop.after(25, () => this.#poll());
   }

@@ -23,7 +23,8 @@ export async function writeLargeValues(route: Route): Promise<void> {
 export async function useLibrary(route: Route, isOver: () => boolean): Promise<void> {
   const { world, library, name } = route;
   const [key, service] = [`/counter/${name}`, `/service/${name}`];
-  const serve = <T>(what: string, call: () => Promise<T>) => world.requireService(`${name} ${what}`, route.retry(call));
+  const serve = <T>(what: string, call: () => Promise<T>) =>
+    world.requireService(`${name} ${what}`, route.retry(call), { isWrite: what === "write" });
   const onLost = (reason: Error): void =>
     route.checkSurvival(world.had(["slowness", "outage"]), `registration: ${reason}`);
   await using _registration = await library.register(service, "up", { ttlSeconds: 10, onLost });

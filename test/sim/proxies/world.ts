@@ -25,6 +25,8 @@ const aftermathMs = 8_000;
 const serviceMsMax = 5_000;
 /** A probe gets time for the large requests before it, so only the liveness check finds that their member is silent. */
 const behindLargeWritesMsMax = 7_000;
+/** A write that is lost with its leader may wait for the request timeout of 7 s, as in upstream, before a retry. */
+const lostWriteMsMax = 8_000;
 
 /** What all parts of a run share: time, randomness, connections, and the record of what may excuse an error. */
 export class World {
@@ -38,6 +40,8 @@ export class World {
   readonly incidents = new Map<Incident, number>();
   /** Since when a quorum without faults has had a leader, and no further fault has begun. */
   healthySinceMs = 0;
+  /** When the cluster last had no leader with a quorum. */
+  leaderlessMs = 0;
   /** Clients do not write meanwhile. */
   isIdle = false;
   error: unknown;
@@ -99,10 +103,12 @@ export class World {
     return this.loop.nowMs - Math.max(sinceMs, this.healthySinceMs) > limitMs;
   }
 
-  async requireService<T>(what: string, work: Promise<T>): Promise<T> {
+  async requireService<T>(what: string, work: Promise<T>, { isWrite = false } = {}): Promise<T> {
     const sinceMs = this.loop.nowMs;
     const poll = (): void => {
-      this.check(!this.isOverdue(sinceMs), "service within 5 s", `${what} has waited since ${sinceMs.toFixed()}`);
+      const mayBeLost = isWrite && this.leaderlessMs > sinceMs && this.loop.nowMs < this.leaderlessMs + lostWriteMsMax;
+      const isInTime = mayBeLost || !this.isOverdue(sinceMs);
+      this.check(isInTime, "service within 5 s", `${what} has waited since ${sinceMs.toFixed()}`);
       timer = this.loop.after(100, poll);
     };
     let timer = this.loop.after(serviceMsMax, poll);
