@@ -19,6 +19,7 @@ import {
   type RunningMember,
   startMember,
 } from "../../../src/server/core/index.ts";
+import { StartError } from "../../../src/server/core/start/start-error.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
@@ -82,6 +83,8 @@ export class Machine {
   cleanScrubsAtMs: number[] = [];
   /** Some of its files were damaged at some time. */
   isDamaged = false;
+  /** The current process may have inspected a file before its damage. */
+  isDamagedSinceStart = false;
   readonly #deps: MachineDeps;
   readonly #clockFaults: ClockFaults;
   readonly #takesFiles: boolean;
@@ -162,6 +165,7 @@ export class Machine {
     const { loop, trace } = this.#deps;
     const incarnation = new Incarnation(loop);
     this.#state = { kind: "starting", incarnation };
+    this.isDamagedSinceStart = false;
     trace.add(`${this.name} starts`);
     if (!this.#hasRun) this.#deps.firstStart(this);
     this.#start(incarnation, fault).catch((error: unknown) => this.#ended(incarnation, error));
@@ -353,7 +357,10 @@ export class Machine {
       return;
     }
     const isFull = this.disks.conditions.capacityBytes < Number.POSITIVE_INFINITY;
-    const isExplained = this.#mayFail || this.explains(error) || (isFull && this.#state.kind === "starting");
+    // The next start inspects the files again, and must repair them.
+    const isOutdated = error instanceof StartError && this.isDamagedSinceStart;
+    const isExplained =
+      this.#mayFail || this.explains(error) || isOutdated || (isFull && this.#state.kind === "starting");
     this.crash("process");
     if (!isExplained) {
       failed(this, error);
