@@ -66,6 +66,12 @@ function isCompactedWhileMoving({ program, client, run }: Pair, atMs: number): b
   return run.route === "grpc" && changesMs.some(isCompactedSince);
 }
 
+/** A shared watch of large values can lag by seconds, and with it every stream that joins it. */
+function mayHaveJoinedLateWatch({ client, run }: Pair, nth: number): boolean {
+  const watch = listWatches(client)[nth]!;
+  return run.route === "grpc" && watch.key.includes("large") && !watch.fragment;
+}
+
 function compareEnd(pair: Pair): void {
   const { program, client, run, seen, check } = pair;
   if (seen.ended === undefined) return;
@@ -96,7 +102,8 @@ function compareCompactions(pair: Pair): void {
     const isExcused =
       atMs >= findFirstFaultMs(program) ||
       (lacksProgress && mayHaveMoved(pair, atMs)) ||
-      isCompactedWhileMoving(pair, atMs);
+      isCompactedWhileMoving(pair, atMs) ||
+      mayHaveJoinedLateWatch(pair, nth);
     if (isExcused)
       run.world.count(`quiet watch compacted after a ${atMs >= findFirstFaultMs(program) ? "failover" : "change"}`);
     check(isExcused, "a watch that has missed nothing is not compacted", `watch ${nth} at ${atMs.toFixed()}`);
