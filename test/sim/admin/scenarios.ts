@@ -72,10 +72,12 @@ const grow: Scenario = async (story) => {
   // A real machine keeps its listeners on loopback, where a repeated command finds the member's former URL.
   const endpoints = isHidden && story.isSecure ? nameEndpoints(own, urls) : await story.chooseEndpoints(urls);
   const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...endpoints];
+  // Release 1.3 leaves the copies of a member that it promotes. Once it has been killed, `hasFormer` is false.
+  const mayLeaveCopies = story.hasFormer;
   if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
   await story.complete(own, args);
   const copies = added.map(({ name }) => own.at("ca/members", name, "pki")).filter(existsSync);
-  site.check(story.hasFormer || copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
+  site.check(mayLeaveCopies || copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
   await story.checkRepeatChangesNothing(own, args);
 };
 
