@@ -51,10 +51,11 @@ test("npm start in a copy of the repository serves the given ports", async (t) =
   npm.stderr.on("data", (text) => {
     log += text;
   });
-  const exited = new Promise<void>((resolve) => npm.once("exit", () => resolve()));
+  // npm exits while the server is still writing its files. The pipes close only when the server has exited too.
+  const closed = new Promise<void>((resolve) => npm.once("close", () => resolve()));
   t.after(async () => {
     if (npm.exitCode === null && npm.signalCode === null) process.kill(-npm.pid!, "SIGTERM");
-    await exited;
+    await closed;
     await rm(copy, { recursive: true, force: true });
   });
   const deadline = performance.now() + startWithinMs;
