@@ -66,10 +66,11 @@ function isCompactedWhileMoving({ program, client, run }: Pair, atMs: number): b
   return run.route === "grpc" && changesMs.some(isCompactedSince);
 }
 
-/** A shared watch of large values can lag by seconds, and with it every stream that joins it. */
-function mayHaveJoinedLateWatch({ client, run }: Pair, nth: number): boolean {
-  const watch = listWatches(client)[nth]!;
-  return run.route === "grpc" && watch.key.includes("large") && !watch.fragment;
+/** A watch that joins a lagging one lags too. This or an earlier compaction must have ended that one at the member. */
+function mayHaveJoinedLateWatch({ client, run }: Pair, nth: number, compactRevision: number): boolean {
+  const { key, fragment } = listWatches(client)[nth]!;
+  if (run.route !== "grpc" || fragment) return false;
+  return run.cluster.overtaken.some((one) => one.key.equals(key) && one.compactRevision <= compactRevision);
 }
 
 function compareEnd(pair: Pair): void {
@@ -96,14 +97,14 @@ function compareRejections({ program, seen, expected, check }: Pair): void {
 
 function compareCompactions(pair: Pair): void {
   const { program, client, run, seen, check } = pair;
-  for (const { nth, atMs } of seen.needlessCompactions) {
+  for (const { nth, atMs, compactRevision } of seen.needlessCompactions) {
     // Progress gives a stream its positions before it leaves by choice, but not with 3.4, or while it is withheld.
     const lacksProgress = program.features.has("upstream 3.4") || client.readIntervalMs > 0 || hasFutureStart(program);
     const isExcused =
       atMs >= findFirstFaultMs(program) ||
       (lacksProgress && mayHaveMoved(pair, atMs)) ||
       isCompactedWhileMoving(pair, atMs) ||
-      mayHaveJoinedLateWatch(pair, nth);
+      mayHaveJoinedLateWatch(pair, nth, compactRevision);
     if (isExcused)
       run.world.count(`quiet watch compacted after a ${atMs >= findFirstFaultMs(program) ? "failover" : "change"}`);
     check(isExcused, "a watch that has missed nothing is not compacted", `watch ${nth} at ${atMs.toFixed()}`);

@@ -44,6 +44,8 @@ export class ModelCluster {
   readonly members: readonly ModelMember[];
   /** The requests that members have had on watch streams. */
   readonly charges = { creations: [] as WatchKind[], progress: 0 };
+  /** The watches that a compaction ended at a member after they had begun. */
+  readonly overtaken: { readonly key: Buffer; readonly compactRevision: number }[] = [];
   compactRevision = 0;
   hasTokenExpired = false;
   isReverted = false;
@@ -186,6 +188,7 @@ export class ModelCluster {
           ? deniedText
           : undefined;
       },
+      onOvertaken: ({ key }) => this.overtaken.push({ key: Buffer.from(key), compactRevision: this.compactRevision }),
     });
     member.streams.add(stream);
     call.onOver(() => member.streams.delete(stream));

@@ -25,12 +25,16 @@ export interface WatchSource {
   after(delayMs: number, run: () => void): void;
   /** Counts the request. @returns why it is rejected */
   admit(request: Partial<etcdserverpb.WatchRequest>): string | undefined;
+  /** A compaction has ended a watch that had begun and was behind. */
+  onOvertaken(request: CreateRequest): void;
 }
 
 interface Watcher {
   readonly request: CreateRequest;
   nextRevision: number;
   isSynced: boolean;
+  /** False until the first batch of its replay. */
+  hasBegun: boolean;
   isQuiet: boolean;
 }
 
@@ -72,6 +76,7 @@ export class ModelWatches {
         request: createRequest,
         nextRevision,
         isSynced: nextRevision > revision,
+        hasBegun: nextRevision > revision,
         isQuiet: true,
       });
       this.#send({ watchId, created: true });
@@ -92,9 +97,11 @@ export class ModelWatches {
     const { request, nextRevision } = watcher;
     if (nextRevision < compactRevision && !watcher.isSynced) {
       this.watchers.delete(watchId);
+      if (watcher.hasBegun) this.#source.onOvertaken(request);
       this.#send({ watchId, canceled: true, compactRevision });
       return;
     }
+    watcher.hasBegun = true;
     const all = listEvents({ request, history, nextRevision }, revision);
     const revisions = [...new Set(all.map((event) => event.revision))];
     const limit = this.#isFull ? 0 : replay.revisionsMax;

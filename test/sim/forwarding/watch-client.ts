@@ -19,7 +19,7 @@ export interface Transcript {
   /** The reason for each creation: empty if it was accepted. */
   readonly rejections: string[];
   /** The watches that ended as compacted although they had missed nothing, with the time of the notice. */
-  readonly needlessCompactions: { readonly nth: number; readonly atMs: number }[];
+  readonly needlessCompactions: { readonly nth: number; readonly atMs: number; readonly compactRevision: number }[];
   ended?: { readonly atMs: number; readonly isInsideResponse: boolean };
 }
 
@@ -202,7 +202,7 @@ export class WatchClient {
     const isAtOldStart =
       watcher.nextRevision === Number(watcher.request.startRevision) && watcher.nextRevision < compactRevision;
     if (!isAtOldStart && listEvents(watcher, compactRevision - 1).length === 0)
-      this.transcript.needlessCompactions.push({ nth, atMs: this.#deps.readTimeMs() });
+      this.transcript.needlessCompactions.push({ nth, atMs: this.#deps.readTimeMs(), compactRevision });
   }
 
   #onEnd(error: ClientError, isInsideMessage: boolean): void {
