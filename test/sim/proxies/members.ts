@@ -21,6 +21,8 @@ const numbers = [1, 2, 3];
 export const memberUrls = numbers.map((number) => `http://10.0.0.${number}:2379`);
 /** Members split a watch response at 512 KiB more than this. */
 const requestBytesMax = 200_000;
+/** A proxy leaves a member that has been worse than another for 1.5 s. It gets a report up to 300 ms late. */
+const unevenElectionMsMax = 1_200;
 const noLimits = { requestsPerSecond: undefined, bytesInFlight: undefined, watches: undefined, prefixes: new Map() };
 
 export function urlOf({ name }: Machine): string {
@@ -41,6 +43,8 @@ export class Members {
   revision = 1;
   readonly #world: World;
   #log = new LogChecker();
+  /** When the members without a fault last agreed on whether there is a leader. */
+  #agreedMs = 0;
 
   constructor(world: World) {
     const { loop, random, count, fail } = world;
@@ -99,7 +103,15 @@ export class Members {
     const isDisturbed = incidents.get("slowness") === Infinity || this.#world.had(["outage"]);
     if (!hasQuorum) this.#world.leaderlessMs = loop.nowMs;
     if (!hasQuorum || isDisturbed) this.#world.healthySinceMs = loop.nowMs;
+    this.#noteUnevenElection(well.map(({ raft }) => raft.leader !== 0n));
     loop.after(25, () => this.#poll());
+  }
+
+  /** A member that misses an election still reports its old leader. To a proxy, the others have then failed. */
+  #noteUnevenElection(hasLeader: readonly boolean[]): void {
+    const { nowMs } = this.#world.loop;
+    if (new Set(hasLeader).size < 2) this.#agreedMs = nowMs;
+    else if (nowMs - this.#agreedMs > unevenElectionMsMax) this.#world.note("member");
   }
 
   #add(number: number, join?: JoinedCluster): Machine {

@@ -26,7 +26,7 @@ test("known seeds pass all checks, reach every rare state, and repeat exactly", 
   const reports = await passingRuns(
     [
       3, 9, 10, 12, 14, 16, 21, 22, 24, 28, 182, 483, 495, 1_344, 50_031, 50_042, 50_060, 50_093, 50_119, 101_391,
-      117_557, 132,
+      117_557, 457_091_157, 132,
     ],
     options,
   );
