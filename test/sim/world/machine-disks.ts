@@ -55,6 +55,7 @@ export class MachineDisks {
   /** Operations in progress: a crash may come before or after their effect. */
   readonly #pending = new Set<(fate: InjectedDiskFault) => void>();
   #failNext = false;
+  #hasBeenFull = false;
 
   constructor(random: Random, profile: StoreProfile, beginsStoreLog: () => void) {
     this.#beginsStoreLog = beginsStoreLog;
@@ -70,6 +71,11 @@ export class MachineDisks {
     return this.#conditions;
   }
 
+  /** Since the last mount. Space may return between a failed write and the exit that follows from it. */
+  get hasBeenFull(): boolean {
+    return this.#hasBeenFull;
+  }
+
   setConditions(conditions: DiskConditions): void {
     this.#conditions = conditions;
     this.#configure();
@@ -83,6 +89,7 @@ export class MachineDisks {
   /** Gives the disks to a new process. */
   mount(incarnation: Incarnation, clock: Clock) {
     this.#incarnation = incarnation;
+    this.#hasBeenFull = false;
     this.#configure();
     const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
     const backgroundTurn = () => incarnation.sleep(between(this.#random, [0, backgroundDelayMsMax]));
@@ -126,6 +133,7 @@ export class MachineDisks {
   #configure(): void {
     const { capacityBytes } = this.#conditions;
     const { blockBytes, preallocatedBytesMax } = this;
+    this.#hasBeenFull ||= capacityBytes < Number.POSITIVE_INFINITY;
     this.#files.configure({
       capacityBytes,
       blockBytes,

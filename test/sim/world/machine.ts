@@ -356,11 +356,10 @@ export class Machine {
       this.retire();
       return;
     }
-    const isFull = this.disks.conditions.capacityBytes < Number.POSITIVE_INFINITY;
+    const lacksSpace = this.disks.hasBeenFull && this.#state.kind === "starting";
     // The next start inspects the files again, and must repair them.
     const isOutdated = error instanceof StartError && this.isDamagedSinceStart;
-    const isExplained =
-      this.#mayFail || this.explains(error) || isOutdated || (isFull && this.#state.kind === "starting");
+    const isExplained = this.#mayFail || this.explains(error) || isOutdated || lacksSpace;
     this.crash("process");
     if (!isExplained) {
       failed(this, error);
