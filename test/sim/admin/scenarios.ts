@@ -39,8 +39,9 @@ async function lose(story: Story, lost: readonly Host[]): Promise<void> {
   await awaitHealthy(story.site, story.members);
 }
 
-function checkRevoked(story: Story, serialNumbers: readonly string[]): void {
+async function checkRevoked(story: Story, serialNumbers: readonly string[]): Promise<void> {
   if (!story.isSecure) return;
+  await story.revokeByHandIfWarned();
   const areRevoked = serialNumbers.every((serialNumber) => story.isRevoked(serialNumber));
   story.site.check(areRevoked, "the machines that have left are revoked", "");
 }
@@ -56,7 +57,7 @@ const remove: Scenario = async (story) => {
   const args = ["cluster", "remove", leaving.map(({ name }) => name).join(), ...endpoints];
   await story.complete(own, args);
   await story.checkRepeatChangesNothing(own, args);
-  checkRevoked(story, serialNumbers);
+  await checkRevoked(story, serialNumbers);
 };
 
 const grow: Scenario = async (story) => {
@@ -104,7 +105,7 @@ const replace: Scenario = async (story) => {
   const args = replaceArgs(story, host);
   await story.complete(host, args);
   await story.checkRepeatChangesNothing(host, args);
-  checkRevoked(story, [serialNumber]);
+  await checkRevoked(story, [serialNumber]);
 };
 
 /** The member is alive from the start, or comes back while the operator reads the plan. */
@@ -222,7 +223,7 @@ const recover: Scenario = async (story) => {
   ledger.giveUp(Math.max(...story.members.map((host) => committed.get(host)!)));
   story.isWriting = true;
   await story.checkRepeatChangesNothing(own, args);
-  checkRevoked(story, serialNumbers);
+  await checkRevoked(story, serialNumbers);
 };
 
 /** The machines that seemed lost return after a recovery has begun, but before it has changed its member. */

@@ -22,7 +22,7 @@ test("commands complete, and keep the data and the quorum", async () => {
 });
 
 test("seeds that have failed before pass", async () => {
-  for (const seed of [62_580_202, 62_580_316, 350_131_481, 1_035_255_728]) {
+  for (const seed of [62_580_202, 62_580_316, 126_197_970, 350_131_481, 1_035_255_728]) {
     const report = await new AdminRun({ seed }).run();
     assert.equal(report.failure, undefined, describeFailure(report));
   }
