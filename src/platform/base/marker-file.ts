@@ -17,6 +17,7 @@ export const markerNames = {
   conflict: "CONFLICT",
   repairing: "REPAIRING",
   repairs: "REPAIRS",
+  walRebuilt: "WAL-REBUILT-",
   quotaAlarm: "QUOTA-ALARM",
   acceptLoss: "ACCEPT-LOSS-",
   // In `member/store`.

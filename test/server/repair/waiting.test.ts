@@ -1,9 +1,10 @@
 // Goal: a member waits only for something that can happen, and says what that is.
 import assert from "node:assert/strict";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { mayMount, SmallDisk } from "../../store/durability/small-disk.ts";
+import type { ClusterMember } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { get, put } from "../../support/cluster/requests.ts";
 import { runCommand } from "../../support/command.ts";
@@ -47,6 +48,38 @@ test("one of two voters continues by itself, also beside a learner", async () =>
     m2.start();
     await awaitRepairs(m2, 1);
     assert.equal(await get(m2, "last"), "acknowledged");
+  });
+});
+
+test("two voters that lose a write one after the other ask for consent, even without the history of repairs", async () => {
+  await withData([appliance, appliance], async ({ members }, [m1, m2]) => {
+    const stopAll = () => Promise.all(members.map((member) => member.kill()));
+    const loseLastWrite = (member: ClusterMember) => {
+      rmSync(join(member.dataDir, "member"), { recursive: true });
+      cpSync(join(member.dataDir, "earlier"), join(member.dataDir, "member"), { recursive: true });
+      appendGarbage(member);
+    };
+    await stopAll();
+    for (const { dataDir } of members) cpSync(join(dataDir, "member"), join(dataDir, "earlier"), { recursive: true });
+    for (const member of members) member.start();
+    await Promise.all(members.map((member) => member.ready()));
+    await put(m1, ["last", "acknowledged"]);
+    await stopAll();
+
+    // m2 relies on the log of m1, and no election gives it the write back.
+    loseLastWrite(m2);
+    for (const member of members) member.start(["--election-timeout=50000", "--initial-election-tick-advance=false"]);
+    await awaitCondition(m2, ({ state, repairs }) => state === "intact" && repairs.length === 1);
+    await stopAll();
+
+    rmSync(join(m2.dataDir, "member/REPAIRS"));
+    loseLastWrite(m1);
+    for (const member of members) member.start([]);
+    const { remedy, repairs } = await awaitCondition(m1, (one) => /touch/.test(one.remedy) || one.repairs.length > 0);
+    assert.deepEqual(repairs, []);
+    acceptLoss(remedy);
+    await awaitRepairs(m1, 1);
+    await agreement(members);
   });
 });
 

@@ -43,6 +43,29 @@ test("a history of release 1.2, which has no checksum, is intact", async () => {
   assert.deepEqual([journal.ownsAlarm, journal.mayLackEntries(2)], [false, true]);
 });
 
+test("a WAL counts as incomplete until it has a later entry, even if the history is damaged or deleted", async () => {
+  const { disk, clock, journal } = await openJournal();
+  const reopen = async () => {
+    const reopened = new RepairJournal({ disk, clock, dirs });
+    await reopened.load();
+    return [reopened.mayLackEntries(9), reopened.mayLackEntries(10)];
+  };
+  assert.deepEqual(await reopen(), [false, false]);
+  await journal.markIncomplete(10);
+  await writeFile(disk, path, Buffer.from("garbage"));
+  assert.deepEqual(await reopen(), [true, false]);
+  await disk.remove(path);
+  assert.deepEqual(await reopen(), [true, false]);
+});
+
+test("only the last rewrite of the WAL leaves a marker, and release 1.3 finds its term in the history", async () => {
+  const { disk, journal } = await openJournal();
+  for (const term of [3, 10, 10]) await journal.markIncomplete(term);
+  const names = (await disk.readDirectory(dirname(path))).map(({ name }) => name);
+  assert.deepEqual(names.sort(), ["REPAIRS", "WAL-REBUILT-10"]);
+  assert.equal(JSON.parse((await disk.readFile(path)).toString()).incompleteInTerm, 10);
+});
+
 test("repairs stop counting towards the limit after a week, although the history keeps them", async () => {
   const { clock, journal } = await openJournal();
   await journal.addRepair("old");

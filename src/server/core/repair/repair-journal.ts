@@ -2,6 +2,8 @@
 //
 //   REPAIRING            a fault that no inspection would find again, or an exchange of files that has begun
 //   REPAIRS              the recent repairs, and what they have left to do. Operators may delete it.
+//   WAL-REBUILT-<term>   the WAL was rewritten in this term, and may have lacked acknowledged entries. The term is in
+//                        the name, because damage to the content or a deleted REPAIRS must not erase that doubt.
 //   ACCEPT-LOSS-<index>  an operator's consent to lose the entries after this index. The next start removes it.
 import { dirname } from "node:path";
 import {
@@ -36,7 +38,7 @@ interface RepairHistory {
   readonly repairs: DataCondition["repairs"];
   /** Whether the member itself has raised its CORRUPT alarm. */
   readonly ownsAlarm: boolean;
-  /** The WAL was rewritten in this term, and may have lacked acknowledged entries. */
+  /** The term of WAL-REBUILT. Releases up to 1.3 keep it only here. */
   readonly incompleteInTerm?: number;
 }
 
@@ -59,6 +61,7 @@ export class RepairJournal {
   readonly #historyWrites = new SerialQueue();
   #pending: PendingRepair | "damaged" | undefined;
   #history = noHistory;
+  #rebuiltTerms: readonly number[] = [];
   #acceptedIndexes: readonly number[] = [];
 
   constructor(place: JournalPlace) {
@@ -83,7 +86,7 @@ export class RepairJournal {
     this.#pending = await this.#pendingFile.read();
     const history = await this.#historyFile.read();
     this.#history = history === "damaged" ? { ...noHistory, ownsAlarm: true } : (history ?? noHistory);
-    await this.loadConsents();
+    await this.loadNames();
   }
 
   get pending(): PendingRepair | undefined {
@@ -113,7 +116,18 @@ export class RepairJournal {
 
   /** A log is complete again once it has an entry from a leader that was elected after it was rewritten. */
   mayLackEntries(lastTerm: number): boolean {
-    return lastTerm < (this.#history.incompleteInTerm ?? 0);
+    return lastTerm < Math.max(this.#history.incompleteInTerm ?? 0, ...this.#rebuiltTerms);
+  }
+
+  /** Records that the WAL is being rewritten in this term, and may lack acknowledged entries. */
+  async markIncomplete(term: number): Promise<void> {
+    const { disk, dirs } = this.#place;
+    const markerOf = (one: number): MarkerFile<true> =>
+      new MarkerFile(disk, `${dirname(dirs.snap)}/${markerNames.walRebuilt}${one}`, emptyMarker);
+    await markerOf(term).write(true);
+    for (const earlier of this.#rebuiltTerms) if (earlier !== term) await markerOf(earlier).remove();
+    this.#rebuiltTerms = [term];
+    await this.saveHistory({ incompleteInTerm: term });
   }
 
   addRepair(cause: string): Promise<void> {
@@ -132,12 +146,15 @@ export class RepairJournal {
     return this.#acceptedIndexes;
   }
 
-  async loadConsents(): Promise<void> {
+  /** Reads the markers whose names are their content. */
+  async loadNames(): Promise<void> {
     const { disk, dirs } = this.#place;
     const dir = dirname(dirs.snap);
-    const pattern = new RegExp(`^${markerNames.acceptLoss}([1-9]\\d{0,14})$`);
     const entries = (await disk.exists(dir)) ? await disk.readDirectory(dir) : [];
-    this.#acceptedIndexes = entries.flatMap(({ name }) => pattern.exec(name)?.[1] ?? []).map(Number);
+    const listNumbers = (prefix: string): number[] =>
+      entries.flatMap(({ name }) => new RegExp(`^${prefix}([1-9]\\d{0,14})$`).exec(name)?.[1] ?? []).map(Number);
+    this.#acceptedIndexes = listNumbers(markerNames.acceptLoss);
+    this.#rebuiltTerms = listNumbers(markerNames.walRebuilt);
   }
 
   /** Ends what applies to one start only. */

@@ -124,7 +124,7 @@ async function rewriteLog(
   } finally {
     await log.wal.close();
   }
-  if (step.incomplete !== undefined) await repair.journal.saveHistory({ incompleteInTerm: hardState.term });
+  if (step.incomplete !== undefined) await repair.journal.markIncomplete(hardState.term);
   logger.warn("rebuilt the WAL", {
     "last-index": last.index,
     term: hardState.term,

@@ -143,7 +143,7 @@ async function attempt(round: Round, deps: RepairDataDeps): Promise<Exclude<Deci
 async function withRemedies(inspection: Inspection, { journal, deps }: Repair): Promise<Inspection> {
   const { position } = inspection;
   if (position === undefined) return inspection;
-  await journal.loadConsents();
+  await journal.loadNames();
   const { acceptedIndexes } = journal;
   return { ...inspection, position: { ...position, acceptedIndexes }, freeBytes: await findRepairSpace(deps) };
 }
