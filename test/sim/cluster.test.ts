@@ -39,8 +39,8 @@ test("clusters with seeds that have failed before pass all checks", async () => 
 });
 
 test("clusters repair the damaged files of a minority", async () => {
-  // The last nine have failed before. Add `--damage` to replay one.
-  const seeds = [1, 10, 29, 76, 95, 382, 1_936_219_937, 221_539_719, 646_687_471, 838_372_843, 1_069_905_154];
+  // All but the first two have failed before. Add `--damage` to replay one.
+  const seeds = [1, 10, 29, 76, 95, 382, 1936219937, 221539719, 646687471, 838372843, 1069905154, 561037613];
   const reports = await passingRuns(seeds, { damagesData: true });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
   for (const kind of [

@@ -2,7 +2,7 @@
 import { formatHexId, parseHexId } from "../../../platform/base/index.ts";
 import { type ClusterMember, decodeMembers } from "../../../store/membership/index.ts";
 import { readSnapshot } from "../../../store/wal/index.ts";
-import type { EntryPosition } from "../../peer/index.ts";
+import type { DataReport, DataResponse, EntryPosition } from "../../peer/index.ts";
 import type { DataFault } from "./data-fault.ts";
 import type { ClusterFacts, LocalFacts, PeerFacts, QuorumFacts } from "./facts.ts";
 import { listPositions } from "./positions.ts";
@@ -15,12 +15,14 @@ interface SurveyDeps {
   needsHashes(assumed: ClusterFacts): boolean;
   /** Further addresses at which to look for the cluster. */
   readonly addresses?: DataFault["peers"];
+  /** The members in the settings. They are queried only if nobody else reports, because the list may be outdated. */
+  readonly configured?: DataFault["peers"];
 }
 
 /** A member with a quorum supplies the member list if there is one, because the local list may be outdated. */
 export async function surveyCluster(
   { position, others, log }: Pick<LocalFacts, "position" | "others" | "log">,
-  { sources, isLearner, needsHashes, addresses = [] }: SurveyDeps,
+  { sources, isLearner, needsHashes, addresses = [], configured = [] }: SurveyDeps,
 ): Promise<ClusterFacts> {
   const by: Surveyor = {
     sources,
@@ -29,7 +31,8 @@ export async function surveyCluster(
   };
   const urls = new Map([...others, ...addresses].map(({ peerUrls }) => [peerUrls.join(), peerUrls]));
   const responses = await Promise.all([...urls.values()].map((peerUrls) => sources.inspect(peerUrls, {})));
-  const report = responses.filter((one) => typeof one !== "string").find((one) => isOfCluster(one, by));
+  const unasked = configured.filter(({ peerUrls }) => !urls.has(peerUrls.join()));
+  const report = listReports(responses, by)[0] ?? (await findOwnCluster(unasked, by));
   const members = report === undefined ? others : decodeMembers(report.members);
   const query = { withSnapshot: log.kind === "damaged" };
   const survey = report === undefined ? undefined : await surveyMembers(members, { ...by, query });
@@ -53,6 +56,16 @@ export async function surveyCluster(
   const found = await findMajority(survey, by);
   const majority = typeof found === "string" ? [] : found.map(({ member }) => member);
   return { ...assumed, quorum: { ...assumed.quorum!, majority } };
+}
+
+function listReports(responses: readonly DataResponse[], by: Surveyor): DataReport[] {
+  return responses.filter((one) => typeof one !== "string").filter((one) => isOfCluster(one, by));
+}
+
+/** An outdated address may belong to another cluster, so a report counts only if it lists this member's ID. */
+async function findOwnCluster(addresses: DataFault["peers"], by: Surveyor): Promise<DataReport | undefined> {
+  const responses = await Promise.all(addresses.map(({ peerUrls }) => by.sources.inspect(peerUrls, {})));
+  return listReports(responses, by).find(({ members }) => decodeMembers(members).some(({ id }) => id === by.memberId));
 }
 
 function describeQuorum(survey: Survey): QuorumFacts {

@@ -126,7 +126,10 @@ async function attempt(round: Round, deps: RepairDataDeps): Promise<Exclude<Deci
     if (decision.kind === "survey") {
       const addresses = repair.journal.pending?.peers ?? fault?.peers ?? [];
       const needsHashes = (assumed: ClusterFacts): boolean => decideWith(assumed).kind === "repair";
-      cluster = await surveyCluster(inspection, { sources, isLearner, needsHashes, addresses });
+      // Damage to both the WAL and the backend can hide every member that is still in the cluster.
+      const mayLackMembers = inspection.log.kind === "damaged" && inspection.backend.kind !== "intact";
+      const configured = mayLackMembers ? deps.expected.filter(({ name }) => name !== repair.deps.name) : [];
+      cluster = await surveyCluster(inspection, { sources, isLearner, needsHashes, addresses, configured });
       continue;
     }
     const clusterId = parseHexId(position!.clusterId ?? "") ?? cluster!.clusterId!;
