@@ -5,6 +5,7 @@ import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { SimulationFailure } from "../cluster/failure.ts";
 import { LogChecker } from "../cluster/log-checker.ts";
 import { numberOf, peerUrlOf } from "../cluster/plan.ts";
+import { isWholeBackendDamaged } from "../world/damage-file.ts";
 import { pick } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import type { Ledger } from "./ledger.ts";
@@ -117,13 +118,16 @@ export class Operator {
     return response.kind === "answered" && response.result;
   }
 
-  /** A member that has lost its ID with both its WAL and its backend may have nothing left to salvage. */
+  /**
+   * A member that has lost its ID with both its WAL and its backend may have nothing left to salvage. So may one whose
+   * whole backend is damaged, because the WAL has no entries after a restore or a repair.
+   */
   async #salvage(machine: Machine, remedy: string): Promise<void> {
     const hasLostId = /init --replace.*; otherwise salvage/.test(remedy);
     await salvageAndRestore(machine, {
       site: this.#site,
       ledger: this.#ledger,
-      backup: hasLostId ? this.#backup : undefined,
+      backup: hasLostId || isWholeBackendDamaged(machine) ? this.#backup : undefined,
     });
   }
 

@@ -50,6 +50,15 @@ export function damageFile(
   else if (way === "file truncated") file.loseFrom(at);
   else file.damage(way === "sector zeroed" ? Buffer.alloc(length) : random.bytes(length), sector);
   machine.isDamagedSinceStart = true;
+  machine.damagedPaths.add(path);
   count(`damaged ${kind}: ${way}`);
   trace.add(`fault: ${way} at ${at} of ${syncedBytes} in ${path} of ${name}`);
+}
+
+/** Whether damage has hit LevelDB and every segment. */
+export function isWholeBackendDamaged({ disks, damagedPaths }: Machine): boolean {
+  const paths = [...disks.files.walk(dirs.store)].map(([path]) => path);
+  const segments = paths.filter((path) => fileKinds.segment.test(path));
+  const hitsLevelDb = paths.some((path) => fileKinds["LevelDB file"].test(path) && damagedPaths.has(path));
+  return hitsLevelDb && segments.length > 0 && segments.every((path) => damagedPaths.has(path));
 }

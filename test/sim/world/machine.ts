@@ -85,6 +85,7 @@ export class Machine {
   isDamaged = false;
   /** The current process may have inspected a file before its damage. */
   isDamagedSinceStart = false;
+  readonly damagedPaths = new Set<string>();
   readonly #deps: MachineDeps;
   readonly #clockFaults: ClockFaults;
   readonly #takesFiles: boolean;
