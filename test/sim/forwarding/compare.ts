@@ -61,7 +61,9 @@ function listChangesMs({ requests }: ClientProgram): number[] {
 
 /** Whether a notice at this time follows a compaction that came while the stream was leaving a shared feed. */
 function isCompactedWhileMoving({ program, client, run }: Pair, atMs: number): boolean {
-  const changesMs = listChangesMs(client).filter((changeMs) => atMs <= changeMs + moveMs);
+  // The responses that a move waits for share the link with those of heavy watches.
+  const delayMs = program.clients.flatMap(listWatches).some(isHeavy) ? slackMs : 0;
+  const changesMs = listChangesMs(client).filter((changeMs) => atMs <= changeMs + moveMs + delayMs);
   const isCompactedSince = (changeMs: number) => program.compactionsMs.some((one) => changeMs <= one && one <= atMs);
   return run.route === "grpc" && changesMs.some(isCompactedSince);
 }
