@@ -34,5 +34,8 @@ export interface CliOutput {
   readonly isTerminal: boolean;
   /** Characters in a line; 80 without a terminal. */
   readonly columns: number;
+  /** A terminal gets control characters as escapes: see `escapeForTerminal`. */
   write(bytes: Buffer | string): void;
+  /** Erases the current line of a terminal. */
+  eraseLine?(): void;
 }

@@ -1,12 +1,14 @@
 import { writeSync } from "node:fs";
 import { redactCredentials } from "../base/index.ts";
 import { CliError, exitCodes, QuietExit } from "./cli-error.ts";
+import { escapeForTerminal, hasControls } from "./escape-controls.ts";
 import type { CliInput, CliIo, CliOutput } from "./io.ts";
 import { LineReader } from "./line-reader.ts";
 import { readAll } from "./read-all.ts";
 import { TypedSecret } from "./typed-secret.ts";
 
 const columnsDefault = 80;
+const searchedBytesMax = 128 * 1024;
 /** Exit code that a shell reports for a program killed by SIGPIPE: 128 plus the signal's number. */
 const brokenPipeExitCode = 141;
 /** The exit code that a shell reports for a program killed by SIGINT. */
@@ -52,8 +54,9 @@ function processOutput(descriptor: 1 | 2): CliOutput {
     },
     write(data) {
       const bytes = typeof data === "string" ? Buffer.from(data) : data;
-      for (let at = 0; at < bytes.length; ) at += writeSome(descriptor, bytes, at);
+      writeAll(descriptor, isTerminalWithControls(descriptor, bytes) ? escapeForTerminal(bytes) : bytes);
     },
+    eraseLine: () => writeAll(descriptor, Buffer.from("\r\u001b[K")),
   };
 }
 
@@ -67,7 +70,18 @@ function withoutSecrets(output: CliOutput): CliOutput {
       return output.columns;
     },
     write: (data) => output.write(typeof data === "string" ? redactCredentials(data) : data),
+    eraseLine: () => output.eraseLine?.(),
   };
+}
+
+/** The cheaper test comes first: little output is quickly searched, and much of it hides the cost of `isTerminal`. */
+function isTerminalWithControls(descriptor: number, bytes: Buffer): boolean {
+  if (bytes.length > searchedBytesMax) return isTerminal(descriptor) && hasControls(bytes);
+  return hasControls(bytes) && isTerminal(descriptor);
+}
+
+function writeAll(descriptor: number, bytes: Buffer): void {
+  for (let at = 0; at < bytes.length; ) at += writeSome(descriptor, bytes, at);
 }
 
 function writeSome(descriptor: number, bytes: Buffer, at: number): number {

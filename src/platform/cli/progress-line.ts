@@ -21,12 +21,13 @@ export class ProgressLine {
     if (now - this.#drawnAtMs < redrawMs || !this.#output.isTerminal) return;
     this.#drawnAtMs = now;
     this.#isDrawn = true;
-    this.#output.write(`\r\u001b[K${text().slice(0, this.#output.columns - 1)}`);
+    this.#output.eraseLine?.();
+    this.#output.write(text().slice(0, this.#output.columns - 1));
   }
 
   /** Removes the line. */
   clear(): void {
-    if (this.#isDrawn) this.#output.write("\r\u001b[K");
+    if (this.#isDrawn) this.#output.eraseLine?.();
     this.#isDrawn = false;
   }
 }

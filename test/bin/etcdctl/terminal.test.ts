@@ -229,3 +229,25 @@ test("a load check shows its progress on a terminal, and cleans up if it is inte
   const session = new EtcdctlSession(server, etcdctlOf.appliance);
   assert.equal(await session.run("get '' --prefix --keys-only"), "$ etcdctl get '' --prefix --keys-only\nexit 0\n");
 });
+
+test("control characters in stored text are escaped on a terminal, and unchanged in a pipe", async (t) => {
+  if (requireUpstream(t, "python3") === undefined) return;
+  const server = await TestServer.start("appliance");
+  t.after(() => server.stop());
+  const [program, ...own] = etcdctlProgramOf.appliance;
+  const pipe = (args: readonly string[]) =>
+    runCommand(program, [...own, ...args], { env: { ETCDCTL_ENDPOINTS: server.endpoint } });
+  const text = "a\u001b[2J\r";
+  await pipe(["put", "k", text]);
+  await pipe(["user", "add", text, "--no-password"]);
+  await pipe(["role", "add", "r"]);
+  await pipe(["role", "grant-permission", "r", "read", text]);
+  for (const command of ["get k", "user list", "role get r"]) {
+    const { screen } = await etcdctlAt("appliance", server, command.split(" ")).end();
+    const { stdout } = await pipe(command.split(" "));
+    assert.ok(stdout.includes(text), stdout);
+    assert.equal(screen, stdout.replace(text, "a\\x1b[2J\\x0d"));
+  }
+  const { screen } = await etcdctlAt("appliance", server, ["role", "grant-permission", "r", text, "k"]).end();
+  assert.equal(screen, "Error: invalid permission type: a\\x1b[2J\\x0d\n");
+});
