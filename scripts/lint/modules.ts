@@ -132,6 +132,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "platform/config",
     "platform/tls",
     "wire/protobuf",
+    "store/auth",
     "store/membership",
     "store/datadir",
     "client/light",

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
+import { UserClient } from "../server/auth/support/users.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import type { ClusterMember } from "../support/cluster/member.ts";
@@ -12,7 +13,7 @@ import { startSubProgram } from "./grpc/support/sub-program.ts";
 import { WatchingClient } from "./grpc/support/watching.ts";
 import { ProxyProcess } from "./reverse/support/proxy-process.ts";
 
-const { Authenticate } = services["etcdserverpb.Auth"];
+const { Authenticate, UserChangePassword } = services["etcdserverpb.Auth"];
 const kinds = ["reverse", "grpc"] as const;
 
 async function start(t: TestContext, kind: (typeof kinds)[number]) {
@@ -75,8 +76,10 @@ for (const kind of kinds) {
     const count = kind === "grpc" ? 2 : 4;
     await eventually(`the member has ${count} watches`, async () => (await countWatchers(member)) === count);
     assert.match((await watch()).reason, /user name is empty/);
-    await ctl("role revoke-permission r k");
-    assert.match((await watch(app)).reason, /permission denied/);
+    const root = new UserClient(client, (await logIn("root")).token);
+    const change = etcdserverpb.AuthUserChangePasswordRequest.create({ name: "app", password: "new" });
+    await root.request(UserChangePassword, change);
+    assert.match((await watch(app)).reason, /invalid auth token/);
 
     await ctl("put other 1", "put other 2", "compact 3");
     watching.requestProgress();

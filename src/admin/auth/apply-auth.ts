@@ -4,10 +4,12 @@
 import { randomUUID } from "node:crypto";
 import { ClientError } from "../../client/light/index.ts";
 import { etcdErrors } from "../../platform/base/index.ts";
-import { authpb, type MethodDescriptor, etcdserverpb as pb, services } from "../../wire/protobuf/index.ts";
+import { authpb, etcdserverpb as pb, services } from "../../wire/protobuf/index.ts";
 import type { Step, Task } from "../cluster/steps.ts";
-import { invalidArgument } from "../error.ts";
-import { type AuthFile, hasRange, type WantedUser } from "./auth-file.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import type { AuthFile, WantedUser } from "./auth-file.ts";
+import { planRole } from "./plan-role.ts";
+import { type Call, type Changes, step } from "./steps.ts";
 
 const auth = services["etcdserverpb.Auth"];
 
@@ -15,8 +17,6 @@ const auth = services["etcdserverpb.Auth"];
 const rescueUser = "auth-apply-rescue";
 
 type Login = { readonly user: string; readonly password: string };
-
-type Call = <Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) => Promise<Response>;
 
 interface ApplyOptions {
   readonly call: Call;
@@ -36,40 +36,81 @@ interface Context extends ApplyOptions {
 
 /** @throws {AdminError} or {ClientError} */
 export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<Task> {
-  const { call, ownUser } = options;
-  const { enabled: isEnabled } = await call(auth.AuthStatus, pb.AuthStatusRequest.create());
-  const { roles } = await call(auth.RoleList, pb.AuthRoleListRequest.create());
-  const { users } = await call(auth.UserList, pb.AuthUserListRequest.create());
-  const context = { ...options, isEnabled, roles, users };
+  const context = await readContext(options);
+  const { call, isEnabled, users } = context;
   checkFile(file, context);
-  const steps: Step[] = users.includes(rescueUser) ? [deleteStep(call, rescueUser)] : [];
-  for (const [name, wanted] of file.roles) {
-    if (wanted !== "absent") steps.push(...(await planRole(context, { name, wanted })));
+  const { steps, ownSteps } = await planChanges(file, context);
+  if (users.includes(rescueUser)) steps.unshift(deleteStep(call, rescueUser));
+  if (!isEnabled) {
+    steps.push(...ownSteps, compareStep(file, context), ...planEnabling(context, findAdminLogin(file)));
+  } else if (steps.length + ownSteps.length > 0) {
+    // Without changes, the queries above have shown that the caller is an administrator.
+    steps.push(...(await planEnding(context, { file, ownSteps })));
   }
-  // A password change invalidates the user's tokens, so the user that this command runs as is changed last.
-  const ownSteps: Step[] = [];
-  for (const [name, wanted] of file.users) {
-    (name === ownUser ? ownSteps : steps).push(...(await planUser(context, { name, wanted, file })));
-  }
-  // Roles are deleted after their users have their new ones, so that no client loses access in between.
-  for (const role of roles.filter((name) => file.roles.get(name) === "absent")) {
-    steps.push(step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role }))));
-  }
-  steps.push(...ownSteps);
-  if (!isEnabled) steps.push(...planEnabling(context, findAdminLogin(file)));
-  // Without changes, the queries above have shown that the caller is an administrator.
-  if (isEnabled && steps.length > 0) steps.push(...(await planCheck(context, file)));
   const title = steps.length > 0 ? "Change users and roles" : "authentication is enabled, with these users and roles";
   return { title, notes: [], steps };
 }
 
-/** Checks that the cluster can still be administered after changes. @throws {AdminError} */
-async function planCheck(context: Context, file: AuthFile): Promise<Step[]> {
+async function readContext(options: ApplyOptions): Promise<Context> {
+  const { call } = options;
+  const { enabled: isEnabled } = await call(auth.AuthStatus, pb.AuthStatusRequest.create());
+  const { roles } = await call(auth.RoleList, pb.AuthRoleListRequest.create());
+  const { users } = await call(auth.UserList, pb.AuthUserListRequest.create());
+  return { ...options, isEnabled, roles, users };
+}
+
+/** `ownSteps` can take the command's own access away, so they have to run last. */
+async function planChanges(file: AuthFile, context: Context): Promise<{ steps: Step[]; ownSteps: Step[] }> {
+  const { call, roles, ownUser } = context;
+  const changes: Changes[] = [];
+  const ownSteps: Step[] = [];
+  for (const [name, wanted] of file.roles) {
+    if (wanted !== "absent") changes.push(await planRole(call, { name, wanted, exists: roles.includes(name) }));
+  }
+  for (const [name, wanted] of file.users) {
+    const { additions, removals } = await planUser(context, { name, wanted, file });
+    changes.push({ additions, removals: name === ownUser ? [] : removals });
+    if (name === ownUser) ownSteps.push(...removals);
+  }
+  const deletions = roles
+    .filter((role) => file.roles.get(role) === "absent")
+    .map((role) =>
+      step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role }))),
+    );
+  const steps = [...changes.flatMap((one) => one.additions), ...changes.flatMap((one) => one.removals), ...deletions];
+  return { steps, ownSteps };
+}
+
+/** Reads the listed users and roles again, without their passwords. They match the file if no change is left. */
+function compareStep(file: AuthFile, options: ApplyOptions, login?: Login): Step {
+  const users: AuthFile["users"] = new Map(
+    [...file.users].map(([name, user]) => [name, user === "absent" ? user : { ...user, password: undefined }]),
+  );
+  return step("compare the users and roles with the file", async () => {
+    // The command's own connection is much faster, but may have lost its access.
+    const context = await readContext(options).catch((error: unknown) => {
+      if (login === undefined) throw error;
+      return readContext({ ...options, call: options.callAs(login) });
+    });
+    const { steps, ownSteps } = await planChanges({ ...file, users }, context);
+    const left = [...steps, ...ownSteps].map(({ text }) => text);
+    if (left.length > 0) throw new AdminError(`they differ; run the command again to ${left.join(", ")}`);
+  });
+}
+
+/** Checks the result, and that the cluster can still be administered. @throws {AdminError} */
+async function planEnding(
+  context: Context,
+  { file, ownSteps }: { readonly file: AuthFile; readonly ownSteps: readonly Step[] },
+): Promise<Step[]> {
   const { call, ownUser } = context;
   const login = findAdminLogin(file);
   const resigns = [...file.users].some(([name, user]) => name === ownUser && !isAdmin(name, user));
-  if (login !== undefined || !resigns) return [loginStep(context, login)];
-  if (await hasRootPassword(call)) return [];
+  if (login !== undefined || !resigns)
+    return [...ownSteps, compareStep(file, context, login), loginStep(context, login)];
+  // After its own steps, the command can read nothing.
+  const others = new Map([...file.users].filter(([name]) => name !== ownUser));
+  if (await hasRootPassword(call)) return [compareStep({ ...file, users: others }, context), ...ownSteps];
   throw invalidArgument(`${ownUser} would be no administrator: run this as another one, or list one with a password`);
 }
 
@@ -120,10 +161,6 @@ function deleteStep(call: Call, name: string): Step {
   return step(`delete the user ${name}`, () => call(auth.UserDelete, pb.AuthUserDeleteRequest.create({ name })));
 }
 
-function step(text: string, run: () => Promise<unknown>): Step {
-  return { text, run: () => run().then(() => undefined) };
-}
-
 /** @throws {AdminError} for a file that would fail halfway, or lock the operator out */
 function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, roles, users }: Context): void {
   const willExist = (role: string): boolean =>
@@ -140,73 +177,49 @@ function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, roles, use
   }
 }
 
-async function planRole(
-  { call, roles }: Context,
-  { name, wanted }: { readonly name: string; readonly wanted: readonly authpb.Permission[] },
-): Promise<Step[]> {
-  const exists = roles.includes(name);
-  const add = step(`add the role ${name}`, () => call(auth.RoleAdd, pb.AuthRoleAddRequest.create({ name })));
-  // The role root has all permissions, whatever is granted to it.
-  if (name === "root") return exists ? [] : [add];
-  const present = exists ? (await call(auth.RoleGet, pb.AuthRoleGetRequest.create({ role: name }))).perm : [];
-  const grants = wanted
-    .filter((perm) => !present.some((one) => hasRange(one, perm) && one.permType === perm.permType))
-    .map((perm) =>
-      step(`grant ${formatPermission(perm)} to the role ${name}`, () =>
-        call(auth.RoleGrantPermission, pb.AuthRoleGrantPermissionRequest.create({ name, perm })),
-      ),
-    );
-  const revocations = present
-    .filter((perm) => !wanted.some((one) => hasRange(one, perm)))
-    .map((perm) => {
-      const request = pb.AuthRoleRevokePermissionRequest.create({ role: name, key: perm.key, rangeEnd: perm.rangeEnd });
-      const text = `revoke ${formatPermission(perm)} from the role ${name}`;
-      return step(text, () => call(auth.RoleRevokePermission, request));
-    });
-  return [...(exists ? [] : [add]), ...grants, ...revocations];
-}
-
-function formatPermission({ key, permType, rangeEnd }: authpb.Permission): string {
-  const [from, to] = [key, rangeEnd].map((bytes) => JSON.stringify(bytes.toString()));
-  return `${["read", "write", "readwrite"][permType]} on ${rangeEnd.length === 0 ? from : `[${from}, ${to})`}`;
-}
-
 async function planUser(
   context: Context,
   { name, wanted, file }: { readonly name: string; readonly wanted: WantedUser | "absent"; readonly file: AuthFile },
-): Promise<Step[]> {
+): Promise<Changes> {
   const { call } = context;
   const deletion = context.users.includes(name) ? [deleteStep(call, name)] : [];
-  if (wanted === "absent") return deletion;
+  if (wanted === "absent") return { additions: [], removals: deletion };
   const { password = "" } = wanted;
-  // A user who was created without a password ignores a new one, and only a login reveals that. While authentication
-  // is disabled there is no login, so the user is created anew.
+  // A user who was created without a password cannot get one, and upstream reveals that only at a login. While
+  // authentication is disabled there is no login, so the user is created anew.
   const exists = deletion.length > 0 && (context.isEnabled || password === "");
   const roles = [...new Set([...wanted.roles, ...(name === "root" ? ["root"] : [])])];
   const present = exists ? (await call(auth.UserGet, pb.AuthUserGetRequest.create({ name }))).roles : [];
-  const steps: Step[] = [];
+  const additions: Step[] = [];
+  const removals: Step[] = [];
   if (!exists) {
     const options = authpb.UserAddOptions.create({ noPassword: password === "" });
     const request = pb.AuthUserAddRequest.create({ name, password, options });
-    steps.push(
+    additions.push(
       ...deletion,
       step(`add the user ${name}`, () => call(auth.UserAdd, request)),
     );
   }
-  for (const role of roles.filter((one) => !present.includes(one))) {
-    const request = pb.AuthUserGrantRoleRequest.create({ user: name, role });
-    steps.push(step(`grant the role ${role} to ${name}`, () => call(auth.UserGrantRole, request)));
-  }
-  // Deleting a role also revokes it from its users, so such a role needs no step here.
-  for (const role of present.filter((one) => !roles.includes(one) && file.roles.get(one) !== "absent")) {
-    const request = pb.AuthUserRevokeRoleRequest.create({ name, role });
-    steps.push(step(`revoke the role ${role} from ${name}`, () => call(auth.UserRevokeRole, request)));
-  }
+  let callLater = call;
   if (exists && password !== "" && !(await hasPassword(context, { user: name, password }))) {
     const request = pb.AuthUserChangePasswordRequest.create({ name, password });
-    steps.push(step(`set the password of ${name}`, () => call(auth.UserChangePassword, request)));
+    const change = step(`set the password of ${name}`, () => call(auth.UserChangePassword, request));
+    // Whoever knows the old password must not get the new roles. The command itself still needs its own.
+    (name === context.ownUser ? removals : additions).push(change);
+    if (name === context.ownUser) callLater = context.callAs({ user: name, password });
   }
-  return steps;
+  for (const role of roles.filter((one) => !present.includes(one))) {
+    const request = pb.AuthUserGrantRoleRequest.create({ user: name, role });
+    additions.push(step(`grant the role ${role} to ${name}`, () => call(auth.UserGrantRole, request)));
+  }
+  // Deleting a role also revokes it from its users, so such a role needs no step here.
+  const revoked = present.filter((one) => !roles.includes(one) && file.roles.get(one) !== "absent");
+  // The role root goes last, since the command may be running with it.
+  for (const role of revoked.toSorted((a, b) => Number(a === "root") - Number(b === "root"))) {
+    const request = pb.AuthUserRevokeRoleRequest.create({ name, role });
+    removals.push(step(`revoke the role ${role} from ${name}`, () => callLater(auth.UserRevokeRole, request)));
+  }
+  return { additions, removals };
 }
 
 /** Setting a password, even the same one, invalidates the user's tokens. So it is compared first. */

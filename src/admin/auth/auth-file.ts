@@ -11,6 +11,7 @@
 import { parseDocument } from "yaml";
 import { prefixRange } from "../../client/light/index.ts";
 import { isExactText } from "../../platform/base/index.ts";
+import { isSameRange } from "../../store/auth/index.ts";
 import { authpb } from "../../wire/protobuf/index.ts";
 import { invalidArgument } from "../error.ts";
 
@@ -61,14 +62,9 @@ function readSection<T>(
 
 function readRole(value: unknown, where: string): authpb.Permission[] {
   const permissions = readList(value, where).map((one, at) => readPermission(one, `${where}[${at}]`));
-  const repeated = permissions.findIndex((one, at) => permissions.findIndex((other) => hasRange(other, one)) !== at);
+  const repeated = permissions.findIndex((one, at) => permissions.findIndex((other) => isSameRange(other, one)) !== at);
   if (repeated >= 0) throw invalidArgument(`${where}[${repeated}] repeats a range: list it once, with readwrite`);
   return permissions;
-}
-
-/** Whether two permissions cover the same key range. A role has at most one permission for each range. */
-export function hasRange(a: authpb.Permission, b: authpb.Permission): boolean {
-  return a.key.equals(b.key) && a.rangeEnd.equals(b.rangeEnd);
 }
 
 function readPermission(value: unknown, where: string): authpb.Permission {

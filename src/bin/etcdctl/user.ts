@@ -128,6 +128,8 @@ export async function changePassword(invocation: CliInvocation): Promise<void> {
   const [name] = requireOperands(invocation, 1, usageMessage);
   const isInteractive = flags.bool("interactive");
   const password = await newPassword(io, { user: name!, isInteractive });
+  // The member would store no hash, so that no login succeeds.
+  if (password === "") throw badArguments("empty password");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserChangePassword,
     request: etcdserverpb.AuthUserChangePasswordRequest.create({

@@ -15,7 +15,13 @@ const fixture: { readonly errors: readonly ErrorRow[] } = JSON.parse(
 
 test("the catalogue of client errors is etcd 3.5's, complete and word for word", () => {
   const expected = fixture.errors.map(({ kind, codeNumber, message }) => ({ kind, code: codeNumber, message }));
-  const unlisted = ["NotProposed", "PasswordTooLong", "ResponseTooLarge", "AppliedWithoutResponse"];
+  const unlisted = [
+    "NotProposed",
+    "PasswordTooLong",
+    "PasswordNotAllowed",
+    "ResponseTooLarge",
+    "AppliedWithoutResponse",
+  ];
   const actual = Object.entries(etcdErrors)
     .filter(([kind]) => !unlisted.includes(kind))
     .map(([kind, { code, message }]) => ({ kind, code: codesBefore36[kind as EtcdErrorKind] ?? code, message }));

@@ -108,6 +108,11 @@ export const etcdErrors = {
     message: "auth: authentication failed, password was given for no password user",
   },
   PasswordTooLong: { code: code.unknown, message: "bcrypt: password length exceeds 72 bytes" },
+  // The appliance's own. Upstream reports success and sets no password.
+  PasswordNotAllowed: {
+    code: code.failedPrecondition,
+    message: "etcdserver: the user was created without a password and cannot get one; delete the user and add it again",
+  },
   // These two are the appliance's own: see apply/read-budget.ts.
   ResponseTooLarge: {
     code: code.resourceExhausted,

@@ -111,8 +111,8 @@ export function authService(member: Member, lists: LongLists): readonly ServiceM
       await users.change({ authRoleDelete }, identify(member, call));
       return AuthRoleDeleteResponse.create(withHeader());
     }),
-    unary(shapes.RoleGrantPermission, async (authRoleGrantPermission, call) => {
-      await users.change({ authRoleGrantPermission }, identify(member, call));
+    unary(shapes.RoleGrantPermission, async (request, call) => {
+      await users.grantPermission(request, identify(member, call));
       return AuthRoleGrantPermissionResponse.create(withHeader());
     }),
     unary(shapes.RoleRevokePermission, async (authRoleRevokePermission, call) => {

@@ -1,11 +1,11 @@
-import { type Clock, smallCallBytes } from "../../platform/base/index.ts";
-import type { Identity } from "../../store/auth/index.ts";
+import { type Clock, EtcdError, smallCallBytes } from "../../platform/base/index.ts";
 import type { ServerCall } from "../../wire/grpc/index.ts";
 import { type mvccpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
 import { identify } from "./call-credentials.ts";
 import { candidatePrefix, oldestCandidate } from "./candidates.ts";
+import { StreamAccess } from "./stream-access.ts";
 import { StreamRoom } from "./stream-room.ts";
 
 const { LeaderResponse } = v3electionpb;
@@ -33,8 +33,9 @@ export async function observe(member: Member, observation: Observation): Promise
 class ElectionObserver {
   readonly #member: Member;
   readonly #observation: Observation;
-  /** The identity from the start of the call, so that the stream outlives its token. */
-  readonly #identity: Identity;
+  readonly #access: StreamAccess;
+  /** Whether the first search has succeeded. Only that one needs the call's token. */
+  #isAdmitted = false;
   readonly #prefix: string;
   /** The leader's key; undefined while searching for it, and if there is none. */
   #leader: string | undefined;
@@ -49,7 +50,7 @@ class ElectionObserver {
   constructor(member: Member, observation: Observation) {
     this.#member = member;
     this.#observation = observation;
-    this.#identity = identify(member, observation.call);
+    this.#access = new StreamAccess(member, observation.call);
     this.#prefix = candidatePrefix(observation.request.name).toString("latin1");
     const { call, clock } = observation;
     const onFailure = (error: unknown): void => call.abort(error);
@@ -81,11 +82,12 @@ class ElectionObserver {
   async findLeader(): Promise<void> {
     if (this.#isSearching) return;
     this.#isSearching = true;
-    const { request, call } = this.#observation;
     try {
       for (;;) {
-        const found = await this.#member.kv.range(oldestCandidate(request.name), this.#identity);
-        if (call.isCancelled) return;
+        const found = await this.#search();
+        if (this.#observation.call.isCancelled) return;
+        if (found === undefined) continue;
+        if (!this.#isAdmitted) this.#admit();
         // A candidate has changed since the range was read, so the result is stale.
         if (this.#changedAt > found.revision) continue;
         const oldest = found.payloads[0];
@@ -98,6 +100,32 @@ class ElectionObserver {
     } finally {
       this.#isSearching = false;
     }
+  }
+
+  /** @returns undefined if users, roles or authentication have changed during the read */
+  async #search(): Promise<Awaited<ReturnType<Member["kv"]["range"]>> | undefined> {
+    const { request, call } = this.#observation;
+    const identity = this.#isAdmitted ? this.#access.identity : identify(this.#member, call);
+    try {
+      return await this.#member.kv.range(oldestCandidate(request.name), identity);
+    } catch (error) {
+      const isOutdated = error instanceof EtcdError && error.kind === "AuthOldRevision";
+      if (this.#isAdmitted && (isOutdated || identity !== this.#access.identity)) return undefined;
+      throw error;
+    }
+  }
+
+  /** This follows the first search, which is linearizable. Before it, the member may not know of a new permission. */
+  #admit(): void {
+    const { key, rangeEnd } = oldestCandidate(this.#observation.request.name);
+    const need = { to: "read", key: key.toString("latin1"), end: rangeEnd.toString("latin1") } as const;
+    this.#access.admit(need);
+    this.#isAdmitted = true;
+    this.#access.onChanges(() => {
+      this.#access.requireUser();
+      const denial = this.#access.findDenial(need);
+      if (denial !== undefined) throw denial;
+    });
   }
 
   drained(): void {

@@ -15,10 +15,11 @@ import { callOnce, messagesOf, openGate, openWindows } from "./testing/raw-call.
 import { watchService } from "./watch.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
+const users = { check() {}, onChanges: () => () => undefined };
 
 test("a watch stream that fails on an invalid request releases its watchers", async () => {
   let closes = 0;
-  const member = { watches: { openStream: () => ({ close: () => closes++ }) } } as unknown as Member;
+  const member = { watches: { openStream: () => ({ close: () => closes++ }) }, users } as unknown as Member;
   const methods = guardMethods(
     watchService(member, { clock: new ManualClock(), metrics: new Metrics().etcd }),
     openGate(),
@@ -48,7 +49,7 @@ async function watchLargeDelete(fragment: boolean) {
       const member = {
         watches: { openStream },
         kv: { pace: createPacer(clock) },
-        users: { check() {} },
+        users,
       } as unknown as Member;
       return watchService(member, { clock, metrics: new Metrics().etcd })[0]!;
     },
@@ -89,7 +90,7 @@ async function watchWithoutRoom() {
   const { clock, call: hold } = testBudget(1_000_000);
   const other = hold("other", 750_000);
   const openStream: Member["watches"]["openStream"] = (sink) => fixture.hub.openStream(sink, { progressIntervalMs: 1 });
-  const member = { watches: { openStream }, users: { check() {} } } as unknown as Member;
+  const member = { watches: { openStream }, users } as unknown as Member;
   const methods = guardMethods(watchService(member, { clock, metrics: new Metrics().etcd }), openGate());
   const head = { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer, memory: hold("watch") };
   const call = new LocalCalls(methods, { clock, logger }).begin(services["etcdserverpb.Watch"].Watch.path, head)!;

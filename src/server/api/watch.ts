@@ -1,10 +1,10 @@
 import { type Clock, EtcdError, type EtcdErrorKind, smallCallBytes, statusNames } from "../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../platform/host/index.ts";
-import { type ServerCall, type ServiceMethod, StatusCode, StatusError, streaming } from "../../wire/grpc/index.ts";
+import { type ServiceMethod, StatusCode, StatusError, streaming } from "../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type Member, sizeOfWatcher, watchedRange } from "../core/index.ts";
-import { identify } from "./call-credentials.ts";
 import { LargeRevisionSender } from "./large-revision-sender.ts";
+import { StreamAccess } from "./stream-access.ts";
 import { StreamRoom } from "./stream-room.ts";
 import type { UserLimits } from "./user-limits/user-limits.ts";
 
@@ -48,6 +48,20 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
           sender.send(large).then(resume).catch(fail);
         },
       });
+      const access = new StreamAccess(member, call);
+      access.onChanges(() => {
+        if (stream.size === 0) return;
+        try {
+          access.requireUser();
+        } catch (error) {
+          // A client that has a password logs in and resumes. The watches of any other are rejected when it tries.
+          throw toResumable(error);
+        }
+        stream.cancelWhere(({ key, end }) => {
+          const denial = access.findDenial({ to: "read", key, end });
+          return denial && formatDenial(denial);
+        });
+      });
       const serve = (request: etcdserverpb.WatchRequest): void => {
         const { createRequest, cancelRequest, progressRequest } = request;
         const startMs = clock.monotonicMs();
@@ -58,8 +72,7 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
             call.pause();
             return;
           }
-          const outcome =
-            checkWatchPermission(createRequest, { member, call }) ?? limits?.admitWatch(call, createRequest);
+          const outcome = checkWatchPermission(createRequest, access) ?? limits?.admitWatch(call, createRequest);
           if (typeof outcome === "string") stream.rejectCreate(outcome);
           else if (outcome instanceof StatusError) stream.rejectCreate(formatGoError(outcome));
           else stream.create(createRequest, outcome);
@@ -85,20 +98,22 @@ function toResumable(error: unknown): unknown {
   return error instanceof EtcdError ? new StatusError(StatusCode.unavailable, error.message) : error;
 }
 
-/** Why a watch lacks permission, in the form in which grpc-go prints an error. */
-function checkWatchPermission(
-  request: etcdserverpb.WatchCreateRequest,
-  { member, call }: { readonly member: Member; readonly call: ServerCall },
-): string | undefined {
+/** Why a new watch lacks permission. */
+function checkWatchPermission(request: etcdserverpb.WatchCreateRequest, access: StreamAccess): string | undefined {
   // A negative revision is rejected later, regardless of the permissions.
   if (request.startRevision < 0n) return undefined;
   try {
-    member.users.check(identify(member, call), { to: "read", ...watchedRange(request) });
+    access.admit({ to: "read", ...watchedRange(request) });
     return undefined;
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    return `rpc error: code = ${codeNames[error.kind] ?? "Unknown"} desc = ${error.message}`;
+    return formatDenial(error);
   }
+}
+
+/** The form in which grpc-go prints an error. */
+function formatDenial({ kind, message }: EtcdError): string {
+  return `rpc error: code = ${codeNames[kind] ?? "Unknown"} desc = ${message}`;
 }
 
 function formatGoError(error: StatusError): string {

@@ -9,6 +9,7 @@ import type { Backend } from "../backend/index.ts";
 import { Accounts, findNameIndex, withoutRole } from "./accounts.ts";
 import { isGrantable, type JoinedRanges, type KeyRange, type OrderedKeys, toKeyRange } from "./key-ranges.ts";
 import { type Access, joinedRanges, type Permissions } from "./permissions.ts";
+import { includesAccess, type PermissionChange, planReplacement } from "./replace-permission.ts";
 
 const { Permission, PermissionType, User, UserAddOptions } = authpb;
 
@@ -44,6 +45,9 @@ export type RequiredPermission =
   /** The client must be authenticated, as any user. */
   | { readonly to: "enter" };
 
+/** `affects` tells whether the permissions of a user may have changed. A listener must not throw. */
+export type AuthListener = (affects: (user: string) => boolean) => void;
+
 /** The known fields of a request. */
 type KnownFields<Request> = Omit<Request, "unknown">;
 
@@ -60,6 +64,7 @@ export class AuthStore {
   readonly #ranges = new Map<string, Ranges>();
   #isEnabled = false;
   #revision = 1;
+  #listener: AuthListener | undefined;
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -72,6 +77,11 @@ export class AuthStore {
     this.#isEnabled = (await this.#backend.get("auth", enabledKey))?.[0] === 1;
     const revision = await this.#backend.get("auth", revisionKey);
     if (revision?.length === 8) this.#revision = Math.max(1, Number(revision.readBigUInt64BE()));
+  }
+
+  /** Sets the listener, which is called after each change that may take a permission away. */
+  onChanges(listener: AuthListener): void {
+    this.#listener = listener;
   }
 
   /** While authentication is disabled, every request is allowed. */
@@ -169,6 +179,7 @@ export class AuthStore {
     if (user === undefined) throw etcdError("RootUserNotExist");
     if (!isRoot(user)) throw etcdError("RootRoleNotExist");
     this.#setEnabled(true);
+    this.#listener?.(() => true);
   }
 
   disable(): void {
@@ -188,6 +199,16 @@ export class AuthStore {
     const revision = Buffer.alloc(8);
     revision.writeBigUInt64BE(BigInt(this.#revision));
     this.#backend.put("auth", revisionKey, revision);
+  }
+
+  #userChanged(name: string): void {
+    this.#changed();
+    this.#listener?.((user) => user === name);
+  }
+
+  #roleChanged(role: string): void {
+    this.#changed();
+    this.#listener?.((user) => this.#accounts.user(user)?.roles.includes(role) === true);
   }
 
   /** The hash to compare a password with; undefined for an unknown user, or one without a password. */
@@ -215,7 +236,7 @@ export class AuthStore {
     if (this.#isEnabled && name === root) throw etcdError("InvalidAuthMgmt");
     this.#user(name);
     this.#accounts.deleteUser(name);
-    this.#changed();
+    this.#userChanged(name);
   }
 
   changePassword({ name, hashedPassword }: KnownFields<etcdserverpb.AuthUserChangePasswordRequest>): void {
@@ -231,7 +252,7 @@ export class AuthStore {
     if (user.roles.includes(role)) return;
     const roles = user.roles.toSpliced(findNameIndex(role, user.roles), 0, role);
     this.#accounts.putUser({ ...user, roles });
-    this.#changed();
+    this.#userChanged(name);
   }
 
   revokeRole({ name, role }: KnownFields<etcdserverpb.AuthUserRevokeRoleRequest>): void {
@@ -239,7 +260,7 @@ export class AuthStore {
     const user = this.#user(name);
     if (!user.roles.includes(role)) throw etcdError("RoleNotGranted");
     this.#accounts.putUser(withoutRole(user, role));
-    this.#changed();
+    this.#userChanged(name);
   }
 
   rolesOf(name: string): readonly string[] {
@@ -263,6 +284,7 @@ export class AuthStore {
     this.#permissions(name);
     this.#changed();
     yield* this.#accounts.deleteRole(name);
+    this.#listener?.(() => true);
   }
 
   /** Grants a permission to a role. See `Permissions.withOne` for when it replaces an existing one. */
@@ -274,14 +296,21 @@ export class AuthStore {
     if (!allowsEmptyRanges && !isGrantable(toKeyRange(perm))) throw etcdError("InvalidAuthMgmt");
     const permissions = this.#permissions(name);
     this.#accounts.setPermissions(name, permissions.withOne(Permission.create(perm)));
-    this.#changed();
+    this.#roleChanged(name);
   }
 
   revokePermission(request: KnownFields<etcdserverpb.AuthRoleRevokePermissionRequest>): void {
     const left = this.#permissions(request.role).without(request);
     if (left === undefined) throw etcdError("PermissionNotGranted");
     this.#accounts.setPermissions(request.role, left);
-    this.#changed();
+    this.#roleChanged(request.role);
+  }
+
+  /** The changes that remove what a role allows for the range of `perm` beyond `perm`. Usually there are none. */
+  planLowering(role: string, perm: authpb.Permission): PermissionChange[] {
+    const permissions = role === root ? undefined : this.#accounts.permissions(role);
+    const hasExcess = permissions?.forRange(perm).some((one) => !includesAccess(perm, one));
+    return hasExcess ? planReplacement(permissions!.toArray(), perm) : [];
   }
 
   permissionsOf(name: string): readonly authpb.Permission[] {

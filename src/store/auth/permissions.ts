@@ -3,6 +3,7 @@
 // chunks.
 import { authpb } from "../../wire/protobuf/index.ts";
 import { type Coverage, JoinedRanges, KeyRanges, toKeyRange } from "./key-ranges.ts";
+import { isSameRange } from "./replace-permission.ts";
 import { countBefore } from "./sorted.ts";
 
 type Permission = authpb.Permission;
@@ -142,11 +143,20 @@ export class Permissions {
     return this.#with(at, others.toSpliced(place, 0, permission));
   }
 
+  /** The permissions for exactly this range. */
+  forRange(range: Pick<Permission, "key" | "rangeEnd">): Permission[] {
+    const begin = this.#chunkWith((chunk) => Buffer.compare(chunk.last, range.key) < 0);
+    const end = this.#chunkWith((chunk) => Buffer.compare(chunk.first, range.key) <= 0);
+    return this.#chunks
+      .slice(begin, end)
+      .flatMap((chunk) => chunk.permissions.filter((one) => isSameRange(one, range)));
+  }
+
   /** Returns a list without the permissions for this range; undefined if there are none. */
   without({ key, rangeEnd }: Pick<Permission, "key" | "rangeEnd">): Permissions | undefined {
     const begin = this.#chunkWith((chunk) => Buffer.compare(chunk.last, key) < 0);
     const end = this.#chunkWith((chunk) => Buffer.compare(chunk.first, key) <= 0);
-    const isOther = (one: Permission): boolean => !one.key.equals(key) || !one.rangeEnd.equals(rangeEnd);
+    const isOther = (one: Permission): boolean => !isSameRange(one, { key, rangeEnd });
     let isAny = false;
     const left = this.#chunks.slice(begin, end).flatMap((chunk) => {
       const others = chunk.permissions.filter(isOther);

@@ -127,6 +127,11 @@ export class V2Store {
     return new NodeSnapshot({ path, node, index: this.#index, freeze }, { ...options, nowNs });
   }
 
+  /** The value of a key, for the server's own use. It does not count in the statistics. */
+  peek(path: string): string | undefined {
+    return this.#tree.get(path)?.value;
+  }
+
   /**
    * Adds a watcher. One that starts in the past first receives what it missed: one event, or all if it is a stream.
    * @throws {V2Error} eventIndexCleared

@@ -458,3 +458,20 @@ test("watchers are charged to their stream until they are cancelled", async () =
   one.stream.cancel(0n);
   assert.ok(bytes > 0 && one.memory.bytes === bytes / 2);
 });
+
+test("a watcher that is cancelled inside a large revision learns of it afterwards, and gets no later one", async () => {
+  const world = await createWatchFixture({ pageCacheBytesMax: 0 });
+  for (let n = 0; n < 100; n++) world.put(`k${n}`, "v".repeat(100_000));
+  const client = world.client();
+  client.create({ key: "k", rangeEnd: "l", prevKv: true });
+  client.create({ key: "other" });
+  client.take();
+  world.delete("k", "l");
+  while (client.large === undefined) await world.store.whenLoaded(() => world.hub.catchUp());
+  client.stream.cancelWhere(({ key }) => (key === "k" ? "denied" : undefined));
+  world.txn({ k: "secret", other: "1" });
+  assert.deepEqual(client.take(), []);
+  await client.takeLarge();
+  await world.settle();
+  assert.deepEqual(client.takeLines().slice(1), ['id 0 rev 103 canceled "denied"', "id 1 rev 103: put other=1@103"]);
+});

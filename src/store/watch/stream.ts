@@ -48,11 +48,14 @@ export class WatchStream implements WatcherStream {
   readonly #watchers = new Map<bigint, Watcher>();
   /** Ids of watchers canceled by a compaction: upstream etcd keeps them reserved until the client cancels them too. */
   readonly #compactedIds = new Set<bigint>();
+  /** The reasons of watchers that `cancelWhere` has removed, until their cancel responses are sent. */
+  readonly #unsentCancels = new Map<bigint, string>();
   readonly #endListeners = new Map<Watcher, () => void>();
   readonly #progressIntervalMs: number;
   readonly parked = new Set<Watcher>();
   #nextId = 0n;
   #isFull = false;
+  #isSendingLarge = false;
   #isClosed = false;
   #isProgressWanted = false;
   /** The number of watchers that have requested progress notifications. */
@@ -74,7 +77,7 @@ export class WatchStream implements WatcherStream {
   }
 
   #isTaken(id: bigint): boolean {
-    return this.#watchers.has(id) || this.#compactedIds.has(id);
+    return this.#watchers.has(id) || this.#compactedIds.has(id) || this.#unsentCancels.has(id);
   }
 
   /**
@@ -141,6 +144,23 @@ export class WatchStream implements WatcherStream {
     if (watcher !== undefined) this.#remove(watcher);
     else if (!this.#compactedIds.delete(id)) return;
     this.#control({ watchId: id, canceled: true });
+  }
+
+  /** Cancels the watchers whose range has a reason, such as a lost permission. They get no further revision. */
+  cancelWhere(findReason: (range: Pick<WatchSpec, "key" | "end">) => string | undefined): void {
+    for (const watcher of this.#watchers.values()) {
+      const reason = findReason(watcher.group.range);
+      if (reason === undefined) continue;
+      this.#remove(watcher);
+      this.#unsentCancels.set(watcher.id, reason);
+    }
+    // Nothing may come between the parts of a large revision.
+    if (!this.#isSendingLarge) this.#sendCancels();
+  }
+
+  #sendCancels(): void {
+    for (const [watchId, cancelReason] of this.#unsentCancels) this.#control({ watchId, canceled: true, cancelReason });
+    this.#unsentCancels.clear();
   }
 
   cancelCompacted(watcher: Watcher, compactRevision: number): void {
@@ -212,6 +232,7 @@ export class WatchStream implements WatcherStream {
 
   sendLarge(large: LargeRevision): void {
     this.#isFull = true;
+    this.#isSendingLarge = true;
     this.#sink.sendLarge(large);
   }
 
@@ -227,6 +248,8 @@ export class WatchStream implements WatcherStream {
   drained(): void {
     if (!this.#isFull || this.#isClosed) return;
     this.#isFull = false;
+    this.#isSendingLarge = false;
+    this.#sendCancels();
     this.#host.registry.resume(this);
     this.sendPendingProgress();
   }

@@ -69,10 +69,13 @@ export class Accounts {
     return world.has("users") && (user === "" || user === "stranger" || (user === "revoked" && isRevoked));
   }
 
+  mayBeRevoked({ user }: Login): boolean {
+    return user === "revoked" && this.#admin.world.loop.nowMs >= this.#revocation.fromMs;
+  }
+
   mayBeRejected(login: Login): boolean {
     const { world } = this.#admin;
-    const mayBeRevoked = login.user === "revoked" && world.loop.nowMs >= this.#revocation.fromMs;
-    return world.has("users") && (this.mustBeRejected(login) || mayBeRevoked || this.#mayBeInvalid(login));
+    return world.has("users") && (this.mustBeRejected(login) || this.mayBeRevoked(login) || this.#mayBeInvalid(login));
   }
 
   #mayBeInvalid({ atMs }: Login): boolean {

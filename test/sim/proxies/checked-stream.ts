@@ -187,7 +187,10 @@ export class CheckedStream {
     const { request, nextRevision, canceledMs, history } = watcher;
     this.model.watchers.delete(watchId);
     this.model.fragments.length = 0;
-    if (compactRevision === 0) {
+    if (cancelReason.endsWith(etcdErrors.PermissionDenied.message)) {
+      const { accounts, login } = this.#options;
+      this.#check(accounts.mayBeRevoked(login), "a permitted watch continues", `${watchId}`);
+    } else if (compactRevision === 0) {
       this.#check(canceledMs !== undefined, "only its client cancels a watch", `${watchId}: ${cancelReason}`);
       this.#countFailover("a cancellation", canceledMs!);
     } else if (this.#options.members.histories.size > 1) {

@@ -8,7 +8,7 @@ import {
   type ReplicatedState,
   readLimitsDefault,
 } from "../../../store/apply/index.ts";
-import type { AuthStore, SimpleTokens } from "../../../store/auth/index.ts";
+import type { AuthListener, AuthStore, SimpleTokens } from "../../../store/auth/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
 import type { Lessor } from "../../../store/lease/index.ts";
 import type { Store, WriteResult } from "../../../store/mvcc/index.ts";
@@ -54,6 +54,7 @@ export class LiveState implements ReplicatedState {
   auth: AuthStore;
   v2: V2Store;
   readonly #listeners = new Set<ChangesListener>();
+  readonly #authListeners = new Set<AuthListener>();
 
   constructor(
     loaded: LoadedState,
@@ -89,6 +90,15 @@ export class LiveState implements ReplicatedState {
     return () => this.#listeners.delete(listener);
   }
 
+  /**
+   * Calls the listener after each change that may take a permission away. For a snapshot, that is before the listeners
+   * of `onChanges` see its keys. Returns an unsubscribe function.
+   */
+  onAuthChanges(listener: AuthListener): () => void {
+    this.#authListeners.add(listener);
+    return () => this.#authListeners.delete(listener);
+  }
+
   /** Replaces all components at once, between two entries. Callers that wait on the old lessor are woken. */
   replace(loaded: LoadedState): void {
     const { store, lessor } = this;
@@ -104,10 +114,14 @@ export class LiveState implements ReplicatedState {
     // The old store may be in the middle of a compaction. That compaction fails, but is no longer needed.
     store.close().catch(() => undefined);
     lessor.demote();
+    for (const listener of this.#authListeners) listener(() => true);
     for (const listener of this.#listeners) listener(this.store.currentRevision, undefined);
   }
 
   #listen(): void {
+    this.auth.onChanges((affects) => {
+      for (const listener of this.#authListeners) listener(affects);
+    });
     this.store.onChanges((written) => {
       for (const listener of this.#listeners) listener(written.revision, written);
     });

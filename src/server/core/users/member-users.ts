@@ -1,6 +1,7 @@
-import { type Cancellable, etcdError, type Logger, type Random } from "../../../platform/base/index.ts";
+import { type Cancellable, EtcdError, etcdError, type Logger, type Random } from "../../../platform/base/index.ts";
 import { type RequestKind, requiredPermissions } from "../../../store/apply/index.ts";
 import {
+  type AuthListener,
   type AuthStore,
   anonymous,
   type Identity,
@@ -20,6 +21,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 import type { PasswordQueue } from "./password-queue.ts";
 
 const { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } = etcdserverpb;
+const { AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest } = etcdserverpb;
 
 /** The alphabet and length of a simple token's prefix are those of upstream etcd, and give about 91 random bits. */
 const tokenLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -53,7 +55,7 @@ type UserChanges = Pick<
 >;
 
 interface UserDeps {
-  readonly state: Pick<LiveState, "auth" | "tokens" | "lessor">;
+  readonly state: Pick<LiveState, "auth" | "tokens" | "lessor" | "onAuthChanges">;
   readonly credentials: Omit<Credentials, "passwords">;
   readonly passwords: PasswordQueue;
   readonly proposer: Pick<Proposer, "request">;
@@ -138,6 +140,16 @@ export class MemberUsers {
     if (hostUser !== undefined) return new HostUser(this.#deps.state, hostUser);
     const name = commonName();
     return name === undefined ? anonymous : new CurrentUser(this.#deps.state, name);
+  }
+
+  /** The same user, for a stream that outlives its token. The result always has the user's current permissions. */
+  withoutToken(identity: Identity): Identity {
+    return identity instanceof HostUser ? identity : new CurrentUser(this.#deps.state, identity.user);
+  }
+
+  /** See `LiveState.onAuthChanges`. */
+  onChanges(listener: AuthListener): () => void {
+    return this.#deps.state.onAuthChanges(listener);
   }
 
   /**
@@ -253,8 +265,30 @@ export class MemberUsers {
     const { name, password: given } = request;
     const hashedPassword = given === "" ? request.hashedPassword : await this.#hash(given);
     const password = await this.#plaintextPassword(given, hashedPassword);
+    // Members apply the entry as upstream does, which ignores the password of such a user.
+    await this.#deps.barrier.wait();
+    if (hashedPassword !== "" && this.#deps.state.auth.hasNoPassword(name)) throw etcdError("PasswordNotAllowed");
     const authUserChangePassword = AuthUserChangePasswordRequest.create({ name, password, hashedPassword });
     await this.change({ authUserChangePassword }, identity);
+  }
+
+  /** Grants a permission, and removes a wider one for the same range that the grant has not replaced. */
+  async grantPermission(request: etcdserverpb.AuthRoleGrantPermissionRequest, identity: Identity): Promise<void> {
+    const { state, proposer } = this.#deps;
+    const { name } = request;
+    await this.change({ authRoleGrantPermission: request }, identity);
+    // The caller is not checked again here, because its own grant has made a JWT expire.
+    for (const { kind, perm } of state.auth.planLowering(name, request.perm!)) {
+      const { key, rangeEnd } = perm;
+      const fields =
+        kind === "grant"
+          ? { authRoleGrantPermission: AuthRoleGrantPermissionRequest.create({ name, perm }) }
+          : { authRoleRevokePermission: AuthRoleRevokePermissionRequest.create({ role: name, key, rangeEnd }) };
+      await proposer.request(fields, identity).catch((error: unknown) => {
+        // A concurrent request has revoked it.
+        if (!(error instanceof EtcdError && error.kind === "PermissionNotGranted")) throw error;
+      });
+    }
   }
 
   #hash(password: string): Promise<string> {

@@ -44,6 +44,11 @@ export class MemberV2 {
     return this.#deps.state.v2.read(...args);
   }
 
+  /** See `V2Store.peek`. */
+  peek(path: string): string | undefined {
+    return this.#deps.state.v2.peek(path);
+  }
+
   /** Reads through the log. @throws {V2Error | EtcdError} */
   async readQuorum(request: etcdserverpb.Request): Promise<NodeSnapshot> {
     const result = await this.#propose({ ...request, method: "QGET" });

@@ -101,15 +101,30 @@ export function drawProgram(seed: number, length: number): readonly Step[] {
   const role = () => pick(roleNames);
   const password = () => pick(["1", "1", "2"]);
   const put = () => PutRequest.create({ key: span().key, prevKv: random.below(4) === 0 });
+  const granted: { readonly name: string; readonly perm: authpb.Permission }[] = [];
+  /** Lowers no permission that may share its key with another: upstream would keep the wider one. */
+  const grant = () => {
+    const [name, drawn] = [role(), perm()];
+    const earlier = granted.filter((one) => one.name === name && one.perm.key.equals(drawn.key)).map((one) => one.perm);
+    const same = earlier.filter(({ rangeEnd }) => rangeEnd.equals(drawn.rangeEnd));
+    const mayLower = same.length < earlier.length && same.some(({ permType }) => permType !== drawn.permType);
+    granted.push({ name, perm: mayLower ? { ...drawn, permType: PermissionType.READWRITE } : drawn });
+    return granted.at(-1)!;
+  };
   const change: readonly (() => Step)[] = [
     () => {
-      const options = UserAddOptions.create({ noPassword: random.below(5) === 0 });
-      const request = { name: name(), password: password(), options };
+      const user = name();
+      const options = UserAddOptions.create({ noPassword: user === "eve" && random.below(2) === 0 });
+      const request = { name: user, password: password(), options };
       return step(admin(), Auth.UserAdd, AuthUserAddRequest.create(request));
     },
     () => step(admin(), Auth.UserDelete, AuthUserDeleteRequest.create({ name: pick(["eve", name()]) })),
     () => {
-      const request = AuthUserChangePasswordRequest.create({ name: name(), password: password() });
+      // Eve may have no password. Upstream then ignores a new one, and the appliance rejects it.
+      const request = AuthUserChangePasswordRequest.create({
+        name: pick(["root", "ann", "bob"]),
+        password: password(),
+      });
       return step(admin(), Auth.UserChangePassword, request);
     },
     () => {
@@ -123,7 +138,7 @@ export function drawProgram(seed: number, length: number): readonly Step[] {
     () => step(admin(), Auth.RoleAdd, AuthRoleAddRequest.create({ name: role() })),
     () => step(admin(), Auth.RoleDelete, AuthRoleDeleteRequest.create({ role: pick(["r3", role()]) })),
     ...Array<() => Step>(4).fill(() => {
-      const request = AuthRoleGrantPermissionRequest.create({ name: role(), perm: perm() });
+      const request = AuthRoleGrantPermissionRequest.create(grant());
       return step(admin(), Auth.RoleGrantPermission, request);
     }),
     () => {

@@ -32,7 +32,7 @@ export class AccountError extends Error {
   }
 }
 
-type V2 = Pick<Member["v2"], "read" | "readQuorum" | "write" | "passwords">;
+type V2 = Pick<Member["v2"], "peek" | "read" | "readQuorum" | "write" | "passwords">;
 
 const root = "/2";
 
@@ -51,6 +51,11 @@ export class V2Accounts {
       if (isMissing(error)) return false;
       throw error;
     }
+  }
+
+  /** Like `areEnabled`, but cheap enough for every event, and absent from the store's statistics. */
+  peekEnabled(): boolean {
+    return this.#v2.peek(`${root}/enabled`) === "true";
   }
 
   /** @throws {AccountError} */

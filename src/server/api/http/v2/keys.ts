@@ -61,15 +61,16 @@ export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: strin
     const form = await readForm(request, formBytesPerRequestByte * member.limits.requestBytesMax);
     const parsed = parseKeyRequest(form, { method: request.method, key, member });
     const { recursive, wait, quorum } = parsed.request;
-    const user = await users.authorizeKey(request, key, recursive);
-    if (user === undefined) {
+    const access = await users.authorizeKey(request, key, recursive);
+    if (access === undefined) {
       return keyError(new V2Error("unauthorized", "Insufficient credentials"), headers);
     }
     const isWatch = wait && !quorum;
-    release = deps.userLimits?.admitV2(user, { bytes: key.length + parsed.request.val.length, isWatch });
+    release = deps.userLimits?.admitV2(access.user, { bytes: key.length + parsed.request.val.length, isWatch });
     if (isWatch) {
       metrics.waits();
-      return { ...waits.respond(parsed.request, request, headers), ...(release && { release }) };
+      const { isStillAllowed } = access;
+      return { ...waits.respond(parsed.request, request, { headers, isStillAllowed }), ...(release && { release }) };
     }
     const recordStatus = metrics.received(parsed.request);
     const response = await executeKeyRequest(parsed, deps, { headers, memory: request.memory }).catch(

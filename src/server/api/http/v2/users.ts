@@ -28,6 +28,13 @@ interface UsersDeps {
   readonly areCertificatesUsers: boolean;
 }
 
+interface KeyAccess {
+  /** "" for a guest, and the certificate's CN while authentication is disabled. */
+  readonly user: string;
+  /** Checks the user's current permissions, but not its password. */
+  isStillAllowed(): boolean;
+}
+
 export class V2Users {
   readonly #deps: UsersDeps;
   readonly #accounts: V2Accounts;
@@ -39,18 +46,27 @@ export class V2Users {
 
   // Permission checks
 
-  /**
-   * @returns undefined if the client may not use the key. Otherwise its user: "" for a guest, and the certificate's CN
-   * while authentication is disabled.
-   */
-  async authorizeKey(request: HttpRequest, key: string, isRecursive: boolean): Promise<string | undefined> {
-    if (!this.#accounts.areEnabled) return request.peer.commonNames[0] ?? "";
-    const isWrite = !isRead(request);
-    const user = await this.#userOf(request);
-    if (user === "refused") return undefined;
-    const roles = this.#rolesOf(user === undefined ? [guestRole.role] : (user.roles ?? []));
-    const use = { key, isWrite, isRecursive: isRecursive && user !== undefined };
-    return roles.some((role) => mayUse(role, use)) ? (user?.user ?? "") : undefined;
+  /** @returns undefined if the client may not use the key */
+  async authorizeKey(request: HttpRequest, key: string, isRecursive: boolean): Promise<KeyAccess | undefined> {
+    const isAllowed = (user: V2User | "refused" | undefined): boolean => {
+      if (user === "refused") return false;
+      const roles = this.#rolesOf(user === undefined ? [guestRole.role] : (user.roles ?? []));
+      const use = { key, isWrite: !isRead(request), isRecursive: isRecursive && user !== undefined };
+      return roles.some((role) => mayUse(role, use));
+    };
+    const isEnabled = this.#accounts.areEnabled;
+    const user = isEnabled ? await this.#userOf(request) : undefined;
+    if (user === "refused" || (isEnabled && !isAllowed(user))) return undefined;
+    const findUser = (): V2User | "refused" | undefined => {
+      if (user !== undefined) return orNone(() => this.#accounts.user(user.user)) ?? "refused";
+      // A password that was sent while authentication was disabled has not been checked.
+      if ((request.headers.get("authorization") ?? "") !== "") return "refused";
+      return this.#deps.areCertificatesUsers ? this.#namedBy(request) : undefined;
+    };
+    return {
+      user: (isEnabled ? user?.user : request.peer.commonNames[0]) ?? "",
+      isStillAllowed: () => !this.#accounts.peekEnabled() || isAllowed(findUser()),
+    };
   }
 
   /** Whether a client may change members and users. Everybody may, while authentication is disabled. */

@@ -20,12 +20,12 @@ export class KeyWaits {
   respond(
     { path, recursive, stream, since }: etcdserverpb.Request,
     { onGone, memory }: Pick<HttpRequest, "onGone" | "memory">,
-    headers: Headers,
+    { headers, isStillAllowed }: { readonly headers: Headers; isStillAllowed(): boolean },
   ): HttpResponse {
     memory.classify("watches");
     const { v2 } = this.#member;
     const { index } = v2;
-    const events = new EventQueue(memory);
+    const events = new EventQueue(memory, isStillAllowed);
     const watcher: V2Watcher = {
       path,
       isRecursive: recursive,
@@ -55,12 +55,15 @@ function countBytes({ node, previous }: V2Event): number {
 class EventQueue {
   readonly #events: V2Event[] = [];
   readonly #memory: Reservation;
+  readonly #isAllowed: () => boolean;
   #wake: () => void = () => undefined;
   #whenEnded: () => void = () => undefined;
   #queuedBytes = 0;
   #isEnded = false;
 
-  constructor(memory: Reservation) {
+  /** @param isAllowed - checked before each event. A client whose wait ends repeats it, and is then rejected. */
+  constructor(memory: Reservation, isAllowed: () => boolean) {
+    this.#isAllowed = isAllowed;
     this.#memory = memory;
   }
 
@@ -98,6 +101,7 @@ class EventQueue {
             this.#wake = resolve;
           });
         }
+        if (!this.#isAllowed()) return;
         const event = this.#events.shift()!;
         this.#queuedBytes -= countBytes(event);
         // One write may wake a thousand clients, so each yields to the event loop before it encodes a large event.

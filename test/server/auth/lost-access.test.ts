@@ -1,0 +1,90 @@
+// Streams of real processes end with their permission. test/sim/access has gRPC through proxies, and the races.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { etcdserverpb as pb, services } from "../../../src/wire/protobuf/index.ts";
+import { WatchingClient } from "../../proxy/grpc/support/watching.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { TestServer } from "../../support/server.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { openV2, requestV2 } from "../v2/v2-client.ts";
+import { linesUntil } from "../v2/wait-streams.ts";
+import { buffers, logIn, startUsers } from "./support/users.ts";
+
+const Auth = services["etcdserverpb.Auth"];
+const { Put } = services["etcdserverpb.KV"];
+const put = (key: string, value: string) => pb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
+
+for (const tokens of ["simple", "jwt"]) {
+  test(`with ${tokens} tokens, only the watch that has lost its permission ends`, async (t) => {
+    const secret = join(await temporaryDirectory(t), "secret");
+    await writeFile(secret, "s".repeat(32));
+    const type = tokens === "jwt" ? `jwt,sign-method=HS256,priv-key=${secret}` : tokens;
+    const server = await TestServer.start("appliance", ["--bcrypt-cost=4", `--auth-token=${type}`]);
+    t.after(() => server.stop());
+    const grants = ["a", "b"].map((key) => ({ kind: "READ" as const, key }));
+    const { client, as } = await startUsers(server.endpoint, { ann: grants });
+    t.after(() => client.close());
+    const metadata = as("ann").options.metadata as { token: string };
+    const watching = new WatchingClient(client, metadata);
+    t.after(() => watching.close());
+    for (const key of ["a", "b"]) watching.create({ key: Buffer.from(key) });
+    await watching.created(2);
+    const socket = new WebSocket(`ws://${server.endpoint}/v3/watch`, ["Bearer", metadata.token]);
+    t.after(() => socket.close());
+    const messages: string[] = [];
+    socket.onmessage = ({ data }) => messages.push(data);
+    await once(socket, "open");
+    socket.send(JSON.stringify({ create_request: { key: btoa("a") } }));
+    await once(socket, "message");
+
+    const root = () => logIn(client, "root");
+    const change = pb.AuthUserChangePasswordRequest.create({ name: "ann", password: "new" });
+    await (await root()).request(Auth.UserChangePassword, change);
+    const revocation = pb.AuthRoleRevokePermissionRequest.create({ role: "ann", ...buffers({ key: "a" }) });
+    await (await root()).request(Auth.RoleRevokePermission, revocation);
+    await (await root()).request(Put, put("a", "secret"));
+    const { header } = await (await root()).request(Put, put("b", "public"));
+
+    await watching.reached(header!.revision);
+    const { watchId, cancelReason } = await watching.answer(({ canceled }) => canceled);
+    assert.equal(watchId, 0n);
+    assert.equal(cancelReason, "rpc error: code = PermissionDenied desc = etcdserver: permission denied");
+    assert.deepEqual(watching.events(0n), []);
+    await eventually("the websocket gets a response", async () => messages.length > 1);
+    assert.match(messages[1]!, /"canceled":true.*permission denied/);
+  });
+}
+
+test("a v2 wait ends with its user's permission, and not with its password", async (t) => {
+  const server = await TestServer.start("appliance", ["--enable-v2", "--bcrypt-cost=4"]);
+  t.after(() => server.stop());
+  const login = (user: string) => ({ Authorization: `Basic ${btoa(`${user}:pw`)}` });
+  const admin = async (method: string, path: string, body?: object): Promise<void> => {
+    const headers = { ...login("root"), "Content-Type": "application/json" };
+    const response = await requestV2(server.endpoint, {
+      method,
+      path,
+      headers,
+      ...(body && { body: JSON.stringify(body) }),
+    });
+    assert.ok(response.status < 300, response.body);
+  };
+  await admin("PUT", "/v2/auth/users/root", { user: "root", password: "pw" });
+  await admin("PUT", "/v2/auth/roles/app", { role: "app", permissions: { kv: { read: ["/k"], write: [] } } });
+  for (const user of ["ann", "bob"])
+    await admin("PUT", `/v2/auth/users/${user}`, { user, password: "pw", roles: ["app"] });
+  const wait = (headers = {}) =>
+    openV2(server.endpoint, { method: "GET", path: "/v2/keys/k?wait=true&stream=true", headers });
+  const guest = await wait();
+  await admin("PUT", "/v2/auth/enable");
+  const [ann, bob] = [await wait(login("ann")), await wait(login("bob"))];
+  await admin("DELETE", "/v2/auth/roles/guest");
+  await admin("DELETE", "/v2/auth/users/bob");
+  await admin("PUT", "/v2/auth/users/ann", { user: "ann", password: "new" });
+  await admin("PUT", "/v2/keys/k?value=secret");
+  assert.equal((await linesUntil(ann, "secret")).length, 1);
+  for (const response of [guest, bob]) assert.deepEqual(await linesUntil(response, "secret"), []);
+});
