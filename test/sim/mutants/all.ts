@@ -1,3 +1,4 @@
+import { accessMutants } from "./access.ts";
 import { acknowledgesBeforeSync } from "./acknowledges-before-sync.ts";
 import { appendsWithoutCheck } from "./appends-without-check.ts";
 import { appliesTwice } from "./applies-twice.ts";
@@ -95,6 +96,7 @@ export const allMutants: readonly Mutant[] = [
   ...proxyMutants,
   ...oneRoundTripMutants,
   ...lockMutants,
+  ...accessMutants,
   ...watchLookupMutants,
   ...commandMutants,
 ];

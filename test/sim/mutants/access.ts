@@ -1,0 +1,41 @@
+import type { Mutant } from "./mutant.ts";
+
+const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace">[] = [
+  {
+    name: "a login with the old password succeeds during a password change",
+    file: "src/server/core/users/member-users.ts",
+    find: "if (revision !== state.auth.revision) continue;",
+    replace: "",
+  },
+  {
+    name: "a watch outlives a permission of its role",
+    file: "src/store/auth/auth-store.ts",
+    find: "this.#roleChanged(request.role);",
+    replace: "this.#changed();",
+  },
+  {
+    name: "a watch outlives a permission that a snapshot takes away",
+    file: "src/server/core/state-machine/live-state.ts",
+    find: "for (const listener of this.#authListeners) listener(() => true);",
+    replace: "",
+  },
+  {
+    name: "a watch ends with its token",
+    file: "src/server/api/stream-access.ts",
+    find: "users.withoutToken(identity)",
+    replace: "identity",
+  },
+  {
+    name: "auth apply removes before it adds",
+    file: "src/admin/auth/apply-auth.ts",
+    find: "...changes.flatMap((one) => one.additions), ...changes.flatMap((one) => one.removals)",
+    replace: "...changes.flatMap((one) => [...one.additions, ...one.removals])",
+  },
+];
+
+export const accessMutants: readonly Mutant[] = mutants.map((mutant) => ({
+  ...mutant,
+  name: `access: ${mutant.name}`,
+  script: "test/sim/access/access.test.ts",
+  seeds: 1,
+}));
