@@ -76,6 +76,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "store/backend/bolt",
     "store/backend",
     "store/mvcc",
+    "store/auth",
     "store/membership",
     "store/v2store",
     "store/apply",
@@ -140,7 +141,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   ],
   console: ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "admin"],
   "console/backend/cluster": ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "proxy/grpc", "console"],
-  "server/peer": ["platform/dial", "wire/protobuf", "wire/http2", "raft"],
+  "server/peer": ["platform/dial", "platform/tls", "wire/protobuf", "wire/http2", "wire/http", "raft"],
   "server/core": [
     "platform/host",
     "wire/protobuf",

@@ -62,6 +62,8 @@ const additional: readonly string[] = [
   "etcdctl cluster",
   "etcdctl auth apply",
   "etcdctl snapshot restore --running-endpoints",
+  "etcdctl snapshot restore --disable-auth",
+  "etcdutl snapshot restore --disable-auth",
   "etcdutl cluster",
   "etcdutl import",
   "etcdutl export",

@@ -32,6 +32,7 @@ import {
   resolveAccount,
   restoreNotePath,
 } from "../../platform/host/index.ts";
+import type { StoredAccounts } from "../../store/datadir/index.ts";
 import { recordChange } from "../durable-changes.ts";
 
 const unfinishedName = "restored";
@@ -126,6 +127,14 @@ export class MemberData {
     const { findDataOwner, isWrittenSinceRestore, memberTools } = await import("../../store/datadir/index.ts");
     const read = () => isWrittenSinceRestore(this.#paths, memberTools({ stderr: quiet }));
     return actAs(await findDataOwner(this.dataDir), read);
+  }
+
+  /** The users and roles of the current data; undefined if there is none. */
+  async readAccounts(): Promise<StoredAccounts | "unreadable" | undefined> {
+    const { findDataOwner, memberTools, readMemberAccounts } = await import("../../store/datadir/index.ts");
+    if (!(await pathExists(this.dataDir))) return undefined;
+    const read = () => readMemberAccounts(this.#paths, memberTools({ stderr: quiet }));
+    return actAs(await findDataOwner(this.dataDir), read).catch(() => "unreadable" as const);
   }
 
   /** Stores the note with the restored data. */

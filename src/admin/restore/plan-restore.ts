@@ -95,7 +95,13 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
     // Until a restore is complete, the cluster from before it may still be running.
     const earlierIds = isWritten ? [] : (note?.replacedIds ?? []);
     const currentRevision = await member.revision();
-    const auth = chosen === undefined || currentRevision === undefined ? undefined : await member.auth();
+    const predict = async ({ point }: ChosenPoint): Promise<AuthEffect | undefined> => {
+      const stored = await data.readAccounts();
+      // The other members are queried only if this machine's data is gone or unreadable.
+      const otherUrls = typeof stored === "object" ? [] : known.members.flatMap(({ clientUrls }) => clientUrls);
+      const isDown = currentRevision === undefined && otherUrls.length === 0;
+      return predictAuthEffect(point.snapshot, { stored, reported: isDown ? undefined : await member.auth(otherUrls) });
+    };
     return {
       memberFile,
       settings,
@@ -113,7 +119,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
       note,
       ...(await planService(serviceName)),
       currentRevision,
-      authEffect: chosen && (await predictAuthEffect(chosen.point.snapshot, auth)),
+      authEffect: chosen && (await predict(chosen)),
       isWritten,
       hasOldQuorum: await hasOldQuorum(options),
     };

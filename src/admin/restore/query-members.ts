@@ -50,14 +50,16 @@ export class LocalMember {
     }
   }
 
-  /** Undefined if the member does not respond, or has no quorum. */
-  async auth(): Promise<AuthState | undefined> {
-    if (!(await mayQueryAuth(this.#options))) return undefined;
-    const clientOptions = { ...this.#options, attemptsMax: 1, onFailedAttempt: () => {} };
-    const options = { timeoutMs: requestTimeoutMs };
-    return withEndpoint({ clientOptions, options }, clientOptions.endpoints[0]!, (caller) =>
-      queryAuth(caller, options),
-    );
+  /** Queries this member, or else those at `otherUrls`. Undefined if none responds, as without a quorum. */
+  async auth(otherUrls: readonly string[]): Promise<AuthState | undefined> {
+    const states = [this.#options.endpoints[0]!, ...otherUrls].map(async (endpoint) => {
+      const clientOptions = { ...this.#options, endpoints: [endpoint], attemptsMax: 1, onFailedAttempt: () => {} };
+      if (!(await mayQueryAuth(clientOptions))) return undefined;
+      const options = { timeoutMs: requestTimeoutMs };
+      return withEndpoint({ clientOptions, options }, endpoint, (caller) => queryAuth(caller, options));
+    });
+    const found = await Promise.all(states.map((state) => state.catch(() => undefined)));
+    return found.find((state) => state !== undefined);
   }
 
   /** Waits for the peer port, at which `restore --like` finds the member. Returns early if the service fails. */

@@ -9,6 +9,7 @@ import { formatTime } from "../backup/revision-at-time.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
 import type { MachineConfig } from "../settings/machine-config.ts";
+import { rejectDisabling } from "./auth-effect.ts";
 import { downloadStore, type Model } from "./like-member.ts";
 import type { Replacement } from "./member-data.ts";
 import { checkStoppable, isKept, type RestorePlan, rethrowAsFailedRestore } from "./plan-restore.ts";
@@ -20,6 +21,8 @@ interface RestoreOptions {
   readonly token: string;
   /** The revision after the restore. 0 keeps the restored revision; the default is far above all known revisions. */
   readonly raiseTo: number | undefined;
+  /** `--disable-auth` */
+  readonly mayDisableAuth: boolean;
   /** How long to wait for the member to become healthy. */
   readonly waitMs: number;
   readonly clock: OperationClock;
@@ -178,6 +181,7 @@ class Restore {
       .replace(/[-:]|\.\d+/g, "");
     let replaced: Replacement | undefined;
     try {
+      await this.#checkAuthAgain(plan);
       if (!signal.aborted) replaced = await data.replace(time);
       if (replaced !== undefined) await this.#writeMembers(plan);
     } catch (error) {
@@ -191,6 +195,13 @@ class Restore {
     this.#putBack = replaced.putBack;
     if (replaced.keptAt !== "") this.#options.reporter.info(`The previous data is kept as ${replaced.keptAt}`);
     return true;
+  }
+
+  /** Authentication may have been enabled while the operator read the plan, or while the data was built. */
+  async #checkAuthAgain({ authEffect, data }: RestorePlan): Promise<void> {
+    if (this.#options.mayDisableAuth || authEffect?.after !== "off") return;
+    const stored = await data.readAccounts();
+    if (typeof stored === "object" && stored.isEnabled) rejectDisabling({ before: "on", after: "off" });
   }
 
   /** Call this before the start, as a member reports `cluster-differs` for the former list until it restarts. */

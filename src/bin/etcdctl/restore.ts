@@ -3,7 +3,7 @@ import { formatTime } from "../../admin/backup/revision-at-time.ts";
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { verifyHost } from "../../admin/doctor/verify-host.ts";
 import { describeMembersSource, findKnownMembers } from "../../admin/observe/known-members.ts";
-import type { AuthEffect } from "../../admin/restore/auth-effect.ts";
+import { type AuthEffect, rejectDisabling } from "../../admin/restore/auth-effect.ts";
 import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
 import {
   checkStoppable,
@@ -14,7 +14,7 @@ import {
 import { executeRestore, predictChange, type RestoreOutcome } from "../../admin/restore/restore.ts";
 import { isConfigured, parseMembers, selectMembers } from "../../admin/restore/restored-members.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
-import { assert } from "../../platform/base/index.ts";
+import { assert, escapeControls } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -32,15 +32,6 @@ const oneSourceText = "exactly one of --latest, --revision, --at, --like or a fi
 
 const oldQuorumText =
   "the old cluster acknowledges writes while a majority of it runs, and they are dropped: stop the clients or all members first";
-const openText = "every client that can connect may read and change all keys";
-const formerText = "deleted users, old passwords and revoked permissions";
-const authWarnings: Record<Exclude<AuthEffect, "none">, string> = {
-  "turns off": `this restore turns authentication OFF, as it was at the backup: ${openText}`,
-  off: `authentication will be OFF, as it was at the backup: ${openText}`,
-  "turns on": "this restore turns authentication on, with the users, passwords and permissions of the backup",
-  reverts: `users or permissions have changed since the backup: ${formerText} come back, and newer ones are lost`,
-  "may revert": `the current users are unknown: if they have changed since the backup, ${formerText} come back`,
-};
 
 /** Restores this machine's member, as its settings describe it. */
 export async function restore(invocation: CliInvocation): Promise<void> {
@@ -56,6 +47,9 @@ export async function restore(invocation: CliInvocation): Promise<void> {
   };
   const wouldChange = predictChange(plan, identity);
   if (wouldChange && plan.hasOldQuorum) reporter.info(`clients   ${oldQuorumText}`);
+  // With --like, the operator has decided at the first member.
+  const mayDisableAuth = flags.bool("disable-auth") || plan.model !== undefined;
+  if (wouldChange && !mayDisableAuth) rejectDisabling(plan.authEffect);
   if (isDryRun) {
     if (!wouldChange) reporter.info("This member is already restored to this point, so its data would be kept.");
     reporter.info("Nothing was changed: this was a dry run.");
@@ -68,6 +62,7 @@ export async function restore(invocation: CliInvocation): Promise<void> {
   const remaining = plan.model === undefined ? plan.others.join(" and ") : "each member that is not restored yet";
   const options = {
     ...identity,
+    mayDisableAuth,
     waitMs: flags.durationMs("wait"),
     clock: io,
     reporter,
@@ -170,14 +165,30 @@ function describeCopy(plan: RestorePlan, { label, peerUrl, restored }: Model): s
 
 function describePoint(plan: RestorePlan, chosen: ChosenPoint): string[] {
   const { atMs, backup, point, revision } = chosen;
-  const { authEffect = "none" } = plan;
   const recorded = revision - backup.revision;
   return [
     `backup    ${point.snapshot}`,
     `restores  revision ${revision}${atMs === undefined ? "" : ` of ${formatTime(atMs)}`}${recorded === 0 ? "" : `: the backup, and ${recorded} revisions recorded after it`}`,
     ...describeDropped(plan, chosen),
     `keeps     users, roles and alarms as they were at the backup, ${formatTime(backup.takenAtMs)}`,
-    ...(authEffect === "none" ? [] : [`warning   ${authWarnings[authEffect]}`]),
+    ...(plan.authEffect === undefined ? [] : describeAuth(plan.authEffect)),
+  ];
+}
+
+function describeAuth({ before, after, changes }: AuthEffect): string[] {
+  const isKnown = before === "on" || before === "off";
+  const state = after === "on" ? "on" : "OFF: every client that can connect may read and change all keys";
+  const lists = [
+    [changes.returningUsers, "come back, with their passwords and permissions"],
+    [changes.returningPasswords, "get their former passwords"],
+    [changes.revertedUsers, "get their former roles and permissions"],
+    [changes.lostUsers, "are deleted"],
+  ] as const;
+  return [
+    ...(before === after ? [] : [`auth      ${isKnown ? "is turned" : "will be"} ${state}`]),
+    ...lists
+      .filter(([names]) => names.length > 0)
+      .map(([names, effect]) => `users     ${effect}: ${names.map((name) => escapeControls(name)).join(", ")}`),
   ];
 }
 

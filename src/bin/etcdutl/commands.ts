@@ -23,6 +23,11 @@ const runningClusterFlags: readonly Flag[] = [
     kind: "strings",
     help: "Endpoints of the running cluster, used to report how many revisions the snapshot is missing",
   },
+  {
+    name: "disable-auth",
+    kind: "bool",
+    help: "Allow a snapshot without authentication, although the running cluster has it enabled",
+  },
   { name: "cacert", kind: "string", help: "Verify certificates of the running cluster using this CA bundle" },
   { name: "cert", kind: "string", help: "Identify to the running cluster using this TLS certificate file" },
   { name: "key", kind: "string", help: "Identify to the running cluster using this TLS key file" },

@@ -1,8 +1,16 @@
 import { readFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
+import { rejectDisabling } from "../../admin/restore/auth-effect.ts";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
 import { leadToSameSockets, lookupHost } from "../../platform/address/index.ts";
-import { errorMessage, formatHexId, humanBytes, shellQuote } from "../../platform/base/index.ts";
+import {
+  errorMessage,
+  escapeControls,
+  etcdErrors,
+  formatHexId,
+  humanBytes,
+  shellQuote,
+} from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -20,6 +28,7 @@ import {
   memberTools,
   openSnapshot,
   parseFirstMembers,
+  readSnapshotAccounts,
   restoreAsOwner,
   type StoreStatus,
   statusOf,
@@ -79,6 +88,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
       `restoring ${basename(path)}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}, written at ${file.writtenAt.toISOString()}; later writes to the cluster are not included`,
     );
     await reportLostRevisions(revision, invocation, report);
+    await checkAuth(path, invocation, report);
     const bumpedRevision = bump === 0n ? undefined : checkedRevision(revision + bump);
     const restoring = { file: file.bolt, first, dataDir, walDir, bumpedRevision };
     await restoreAsOwner(restoring, memberTools(io));
@@ -134,6 +144,7 @@ async function planCommands(path: string, invocation: CliInvocation): Promise<vo
   const { revision, totalKeys, totalBytes } = status;
   report(`${path}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}`);
   await reportLostRevisions(revision, invocation, report);
+  await checkAuth(path, invocation, report);
   const token = flags.text("initial-cluster-token") || `restored-${status.hash.toString(16)}`;
   const initialCluster = flags.text("initial-cluster");
   const members = parseFirstMembers(initialCluster, token);
@@ -229,6 +240,32 @@ async function reportLostRevisions(
   }
 }
 
+/** @throws {AdminError} if the restore would turn off the authentication of the running cluster */
+async function checkAuth(path: string, invocation: CliInvocation, report: (line: string) => void): Promise<void> {
+  const { flags } = invocation;
+  const accounts = await readSnapshotAccounts(path);
+  const users = accounts.userNames().map((name) => escapeControls(name));
+  report(`authentication will be ${accounts.isEnabled ? `on, with the snapshot's users: ${users.join(", ")}` : "OFF"}`);
+  if (accounts.isEnabled || flags.bool("disable-auth") || flags.list("running-endpoints").length === 0) return;
+  // `reportLostRevisions` has reported why the cluster cannot be queried.
+  const isEnabled = await requiresLogin(flags).catch(() => false);
+  if (isEnabled) rejectDisabling({ before: "on", after: "off" });
+}
+
+/** A login without a name shows this in every release. Upstream 3.4 has no AuthStatus. */
+async function requiresLogin(flags: CliInvocation["flags"]): Promise<boolean> {
+  const endpoints = flags.list("running-endpoints");
+  const client = new LightClient({ endpoints, whenUnreachable: "fail", ...chooseTls(flags) });
+  const { Authenticate } = services["etcdserverpb.Auth"];
+  return client
+    .unary(Authenticate, Authenticate.request.create(), { timeoutMs: requestTimeoutMs })
+    .then(
+      () => true,
+      (error: unknown) => errorMessage(error) === etcdErrors.AuthFailed.message,
+    )
+    .finally(() => client.close());
+}
+
 async function fetchRevision(options: ClientOptions): Promise<bigint> {
   const client = new LightClient(options);
   try {
@@ -242,24 +279,27 @@ async function fetchRevision(options: ClientOptions): Promise<bigint> {
   }
 }
 
-async function clientOptions({ io, flags }: CliInvocation): Promise<ClientOptions> {
+function chooseTls(flags: CliInvocation["flags"]): Pick<ClientOptions, "tls"> {
   const tlsFlags = {
     caFile: flags.text("cacert"),
     certFile: flags.text("cert"),
     keyFile: flags.text("key"),
     insecureSkipVerify: flags.bool("insecure-skip-tls-verify"),
   };
-  const endpoints = flags.list("running-endpoints");
-  const tls = tlsOfFlags(tlsFlags, endpoints);
+  const tls = tlsOfFlags(tlsFlags, flags.list("running-endpoints"));
+  return tls === undefined ? {} : { tls };
+}
+
+async function clientOptions({ io, flags }: CliInvocation): Promise<ClientOptions> {
   const credentials = await readCredentials(io, {
     user: flags.text("user"),
     password: flags.text("password"),
     prompt: "Password: ",
   });
   return {
-    endpoints,
+    endpoints: flags.list("running-endpoints"),
     whenUnreachable: "fail",
-    ...(tls === undefined ? {} : { tls }),
+    ...chooseTls(flags),
     ...(credentials === undefined ? {} : { credentials }),
   };
 }

@@ -9,6 +9,9 @@ import type { Backend } from "../backend/index.ts";
 import { Permissions } from "./permissions.ts";
 import { countBefore } from "./sorted.ts";
 
+/** The part of a backend that has the users and roles. */
+export type AuthBuckets = Pick<Backend, "get" | "entries" | "put" | "delete">;
+
 type User = authpb.User;
 const { Role, User } = authpb;
 
@@ -22,7 +25,7 @@ interface RoleRecord {
 }
 
 export class Accounts {
-  readonly #backend: Backend;
+  readonly #backend: AuthBuckets;
   readonly #users = new ShardedMap<string, User>(hashOfKey);
   readonly #roles = new ShardedMap<string, RoleRecord>(hashOfKey);
   readonly #userNames = new SortedNames();
@@ -30,7 +33,7 @@ export class Accounts {
   /** The role that `deleteRole` is still removing from users. `user` hides it in the meantime. */
   #deletedRole: string | undefined;
 
-  constructor(backend: Backend) {
+  constructor(backend: AuthBuckets) {
     this.#backend = backend;
   }
 

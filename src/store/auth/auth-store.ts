@@ -5,8 +5,7 @@
 
 import { type Clock, type EtcdErrorKind, etcdError } from "../../platform/base/index.ts";
 import { authpb, emptyBytes, type etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { Backend } from "../backend/index.ts";
-import { Accounts, findNameIndex, withoutRole } from "./accounts.ts";
+import { Accounts, type AuthBuckets, findNameIndex, withoutRole } from "./accounts.ts";
 import { isGrantable, type JoinedRanges, type KeyRange, type OrderedKeys, toKeyRange } from "./key-ranges.ts";
 import { type Access, joinedRanges, type Permissions } from "./permissions.ts";
 import { includesAccess, type PermissionChange, planReplacement } from "./replace-permission.ts";
@@ -58,7 +57,7 @@ type Ranges = { readonly [To in Access]: JoinedRanges };
  * member makes the same permission decisions. Rejected requests throw an `EtcdError`.
  */
 export class AuthStore {
-  readonly #backend: Backend;
+  readonly #backend: AuthBuckets;
   readonly #accounts: Accounts;
   /** Merged permissions of users, cached until the next change. */
   readonly #ranges = new Map<string, Ranges>();
@@ -66,7 +65,7 @@ export class AuthStore {
   #revision = 1;
   #listener: AuthListener | undefined;
 
-  constructor(backend: Backend) {
+  constructor(backend: AuthBuckets) {
     this.#backend = backend;
     this.#accounts = new Accounts(backend);
   }
@@ -336,7 +335,7 @@ export class AuthStore {
 }
 
 /** Loads the store from the backend. @throws {BackendError | ProtobufError} */
-export async function loadAuthStore(backend: Backend, clock: Pick<Clock, "yield">): Promise<AuthStore> {
+export async function loadAuthStore(backend: AuthBuckets, clock: Pick<Clock, "yield">): Promise<AuthStore> {
   const store = new AuthStore(backend);
   await store.load(clock);
   return store;

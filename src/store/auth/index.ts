@@ -1,3 +1,4 @@
+export type { AuthBuckets } from "./accounts.ts";
 export {
   type AuthListener,
   AuthStore,

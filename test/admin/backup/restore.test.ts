@@ -1,6 +1,7 @@
 // `etcdctl restore` on machines with a service each.
 import assert from "node:assert/strict";
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
@@ -123,7 +124,7 @@ test("one machine is restored as the only member, although its settings have lis
   assert.equal(/^ETCD_INITIAL_CLUSTER=(.*)/m.exec(settingsAtStart)?.[1], alone);
 });
 
-test("the plan warns if authentication is turned off or former users come back, also without a cluster", async (t) => {
+test("authentication is turned off only by --disable-auth, and the plan lists the users that come back", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
   const [m1] = machines as [ServiceHost];
   const root = ["--user=root:secret", "--dial-timeout=60s"];
@@ -134,20 +135,36 @@ test("the plan warns if authentication is turned off or former users come back, 
   for (const command of ["user add root:secret", "user grant-role root root", "user add ann:x"]) await run(command);
   const open = await place.backUp(m1.client);
   const alone = await place.at(`${place.path}-other`).backUp(m1.client);
-  assert.doesNotMatch(await plan(...latest), /warning/);
+  const isQuiet = async (...from: string[]) => assert.doesNotMatch(await plan(...from), /^(auth|users) /m);
+  const isRefused = async (reason: RegExp, ...from: string[]) => {
+    const { exit, stderr } = await m1.restore(...from);
+    assert.match(stderr, reason);
+    assert.match(stderr, /--disable-auth/);
+    assert.notEqual(exit, 0);
+  };
+  await isQuiet(...latest);
   await run("auth enable");
-  assert.match(await plan(...latest), /turns authentication OFF/);
+  await isRefused(/authentication is enabled now/, ...latest);
   const withAnn = await place.backUp(m1.client, root);
-  assert.doesNotMatch(await plan(...latest), /warning/);
-  await run("user delete ann");
-  assert.match(await plan(...latest), /users or permissions have changed/);
-  await place.backUp(m1.client, root);
+  await isQuiet(...latest);
+  for (const command of ["user delete ann", "user add bob:x", "role add app", "user grant-role root app"])
+    await run(command);
+  const changed = /come back.*: ann\n.*former roles.*: root\n.*are deleted: bob\n/;
+  assert.match(await plan(...latest), changed);
   await run("auth disable");
-  assert.match(await plan(...latest), /turns authentication on/);
+  assert.match(await plan(...latest), /auth +is turned on/);
+  await isQuiet(await place.backUp(m1.client));
+  await run("auth enable");
 
   await services.run("stop", "m1");
-  assert.match(await plan(open), /turns authentication OFF/);
-  assert.match(await plan(alone), /authentication will be OFF/);
-  assert.match(await plan(withAnn), /users or permissions have changed/);
-  assert.match(await plan(...latest), /the current users are unknown/);
+  assert.match(await plan(withAnn), changed);
+  await isRefused(/authentication is enabled now/, alone);
+  // The backend has lost the users, and the WAL no longer has them.
+  for (const part of ["store", "wal"]) await rm(join(m1.dataDir, "member", part), { recursive: true });
+  await mkdir(join(m1.dataDir, "member/store"));
+  await isRefused(/the current users cannot be read/, alone);
+  assert.match(await plan(withAnn), /come back.*: ann, root\n/);
+  const { exit, stdout, stderr } = await m1.restore(open, "--disable-auth");
+  assert.equal(exit, 0, stderr);
+  assert.match(stdout, /auth +will be OFF/);
 });

@@ -1,6 +1,6 @@
 // What a restore prints about the cluster that it is to replace, which may require certificates and a user.
 import assert from "node:assert/strict";
-import { mkdir } from "node:fs/promises";
+import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
@@ -32,14 +32,16 @@ test("a running cluster with TLS and users is queried for the revisions that wou
   const path = join(directory, "saved.db");
   await ctl("snapshot", "save", path);
   for (const value of ["2", "3", "4"]) await ctl("put", "a", value);
+  const cluster = ["--initial-cluster", "default=http://localhost:2380"];
+  const endpoint = ["--running-endpoints", `https://${running.endpoint}`];
+  const whileOpen = await etcdutl("cluster", "restore", path, ...cluster, ...endpoint, ...secure);
+  assert.equal(whileOpen.exit, 0, whileOpen.stderr);
   await ctl("user", "add", "root:secret");
   await ctl("user", "grant-role", "root", "root");
   await ctl("auth", "enable");
 
-  const cluster = ["--initial-cluster", "default=http://localhost:2380"];
-  const endpoint = ["--running-endpoints", `https://${running.endpoint}`];
   const output = async (...flags: readonly string[]): Promise<string> => {
-    const args = ["cluster", "restore", path, ...cluster, ...endpoint, ...flags];
+    const args = ["cluster", "restore", path, ...cluster, ...endpoint, "--disable-auth", ...flags];
     const { exit, stderr } = await etcdutl(...args);
     assert.equal(exit, 0, stderr);
     return stderr.split("\n").find((line) => /^(cannot query )?the running cluster/.test(line)) ?? stderr;
@@ -56,7 +58,16 @@ test("a running cluster with TLS and users is queried for the revisions that wou
   assert.match(await output("--cacert", join(tls, "none.pem")), /none\.pem/);
 
   const target = join(directory, "restored");
-  const restore = ["snapshot", "restore", path, "--data-dir", target, ...endpoint];
+  for (const command of [
+    ["cluster", "restore", path, ...cluster],
+    ["snapshot", "restore", path],
+  ]) {
+    const rejected = await etcdutl(...command, "--data-dir", target, ...endpoint, ...secure);
+    assert.notEqual(rejected.exit, 0);
+    assert.match(rejected.stderr, /authentication is enabled now.*--disable-auth/);
+  }
+  await assert.rejects(stat(target), { code: "ENOENT" });
+  const restore = ["snapshot", "restore", path, "--data-dir", target, ...endpoint, "--disable-auth"];
   const restored = await etcdutl(...restore, ...secure, "--user", "root:secret");
   assert.equal(restored.exit, 0, restored.stderr);
   assert.match(restored.stderr, /^the running cluster is at revision 5: /m);

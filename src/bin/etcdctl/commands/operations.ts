@@ -202,6 +202,11 @@ If all machines are lost, start with --prepare on a new one.
       help: "the revision after the restore, the same on all machines, so that clients with caches notice it; 0: not raised (default: the next billion above all known revisions)",
     },
     { name: "wait", kind: "duration", initial: "10m", help: "how long to wait until the member is healthy" },
+    {
+      name: "disable-auth",
+      kind: "bool",
+      help: "allows a backup from before authentication was enabled to turn it off",
+    },
   ],
   load: async () => (await import("../restore.ts")).restore,
 };
