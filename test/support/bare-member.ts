@@ -222,6 +222,7 @@ export class BareMember {
       hashKv: refuse,
       state: () => ({ member: "0", leader: "0", lastTerm: 0, lastIndex: 0, revision: 0 }),
       copyStore: () => undefined,
+      isAuthEnabled: () => false,
     };
   }
 }

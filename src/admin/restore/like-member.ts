@@ -32,7 +32,7 @@ interface Knowledge {
   readonly known: KnownMembers;
 }
 
-/** The member refused to send its store, because it has users and this machine presented no peer certificate. */
+/** The member's clients need a certificate or a user, and this machine has presented no member's certificate. */
 export class StoreDeniedError extends AdminError {}
 
 /** @param like - a member's name or peer URL @throws {AdminError} */
@@ -98,7 +98,8 @@ interface Download {
 }
 
 /**
- * Downloads the store with the same request, and the same permissions, as a member that has lost its store.
+ * Downloads the store with the request of a member that has lost its own. This command serves no peer URL, so the
+ * store cannot be delivered there.
  * @throws {StoreDeniedError | Error}
  */
 export async function downloadStore(model: Model, { settings, path, owner, signal }: Download): Promise<void> {
@@ -114,7 +115,7 @@ export async function downloadStore(model: Model, { settings, path, owner, signa
   const { response } = await httpGetStream(endpoints[0]!, { ...request, silenceMsMax: storeSilenceMsMax });
   try {
     if (response.statusCode === 403) {
-      throw new StoreDeniedError(`${label} has users, so it sends its data only to members with a peer certificate`);
+      throw new StoreDeniedError(`${label} protects its data, and sends it only to members with a peer certificate`);
     }
     if (response.statusCode !== 200) throw new Error(`${label} did not send its data: status ${response.statusCode}`);
     await saveSnapshotFile(path, response, { onOpened: () => {}, owner });

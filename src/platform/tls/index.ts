@@ -1,10 +1,16 @@
 export { readCertificates, readKey, type TlsFile, TlsFileError } from "../pem/index.ts";
-export { findCommonName, findHostUser, findProxyIdentity, formatHostUserSan } from "../x509/index.ts";
+export {
+  findCommonName,
+  findHostUser,
+  findProxyIdentity,
+  findVerifiedCertificate,
+  formatHostUserSan,
+} from "../x509/index.ts";
 export { TlsAcceptor } from "./acceptor.ts";
 export { AcceptorCopy, type AcceptorState, type TlsClient } from "./acceptor-copy.ts";
 export type { AllowedNames, NameService } from "./admission.ts";
 export { CertReloader } from "./cert-reloader.ts";
-export { matchesHost, parseSans } from "./certificate-names.ts";
+export { lacksUsage, matchesHost, parseSans } from "./certificate-names.ts";
 export type { TlsFiles } from "./credentials.ts";
 export { acceptPlainOrTls } from "./detect-tls.ts";
 export { TlsDialer } from "./dialer.ts";

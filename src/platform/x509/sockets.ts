@@ -26,9 +26,11 @@ export interface VerifiedNames {
 
 const none: VerifiedNames = { commonNames: [] };
 const verified = new WeakMap<object, VerifiedNames>();
+const leaves = new WeakMap<object, X509Certificate>();
 
 export function markVerified(socket: TLSSocket, { chains, presented }: VerifiedPeer): void {
   socket.authorized = true;
+  leaves.set(socket, presented[0]!.x509);
   const commonNames = chains[0]!.map(({ subject }) => subject.commonName);
   setVerifiedNames(socket, { commonNames, proxy: findProxyIdentity(presented[0]!.x509) });
 }
@@ -36,6 +38,11 @@ export function markVerified(socket: TLSSocket, { chains, presented }: VerifiedP
 /** Call it directly if another thread has verified the certificate. */
 export function setVerifiedNames(socket: object, names: VerifiedNames): void {
   verified.set(socket, names);
+}
+
+/** Returns the peer's own certificate, if this thread has verified it. */
+export function findVerifiedCertificate(socket: object): X509Certificate | undefined {
+  return leaves.get(socket);
 }
 
 /** There are no names unless the client's certificate has been verified. */

@@ -6,5 +6,5 @@ export { createRepairingServer, fetchDataPosition, fetchDataReport } from "./que
 export { fetchMembers, fetchVersion } from "./queries/queries.ts";
 export { decodeInt64s, encodeInt64s } from "./queries/renewal-batch.ts";
 export { SharedCaRejection, sendSharedCa } from "./queries/shared-ca.ts";
-export { fetchPeerStore } from "./snapshots/store-recovery.ts";
+export { fetchPeerStore, StoreInbox } from "./snapshots/fetch-store.ts";
 export { createTransport, type ServedTransport } from "./transport.ts";

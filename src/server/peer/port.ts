@@ -127,8 +127,6 @@ export interface DataReport {
   readonly members: string;
   /** Whether the member's backend has failed a checksum. */
   readonly isDamaged: boolean;
-  /** Whether the caller has the permission to download the member's store. */
-  readonly sendsStore: boolean;
   /** Hashes are comparable only if their compact revisions are equal. */
   readonly hash?: { readonly value: number; readonly compactRevision: number } | undefined;
   /** A raft snapshot in Base64. It covers all entries that the leader had when the query arrived. */
@@ -158,7 +156,7 @@ export interface DataPosition {
   readonly hasAllEntries: boolean;
   /** Whether its backend is intact, or can be rebuilt from its own WAL. */
   readonly hasBackend: boolean;
-  /** The backend that the caller can download now. */
+  /** The backend that it can send now. */
   readonly store?: { readonly index: number; readonly bytes: number } | undefined;
   /** An operator has accepted the loss of the entries after these indexes, for the start of this process. */
   readonly acceptedIndexes: readonly number[];
@@ -233,8 +231,8 @@ export interface PeerHandler {
   hashKv(revision: number): Promise<PeerHash>;
   state(): PeerState;
   /** Reports on this member's data. If the method is absent, the endpoint responds with 404. */
-  reportData?(query: DataQuery, caller: PeerCaller): Promise<DataReport>;
-  reportPosition?(caller: PeerCaller): DataPosition;
+  reportData?(query: DataQuery): Promise<DataReport>;
+  reportPosition?(): DataPosition;
   /** The proxies that have probed this member since its start. */
   listProxies?(): readonly ProxyContact[];
   reportTls?(): Promise<TlsReport>;
@@ -242,11 +240,10 @@ export interface PeerHandler {
   readonly sharedCa?: SharedCaHandler | undefined;
   /** Describes, as JSON, what the member's data was restored from. Resolves to undefined if it was not restored. */
   restoredFrom?(): Promise<string | undefined>;
-  /**
-   * Opens a copy of the store for a member that has lost its own. Returns undefined if too many copies are open.
-   * @throws {EtcdError} if the caller lacks the permission
-   */
-  copyStore(caller: PeerCaller): StoreCopy | undefined;
+  /** Opens a copy of the store for a member that has lost its own. Returns undefined if too many copies are open. */
+  copyStore(): StoreCopy | undefined;
+  /** Whether clients of the v3 or the v2 API need a user. */
+  isAuthEnabled(): boolean;
   /**
    * Whether the cluster is being downgraded. A joining member of 3.5 or later queries this. If the method is absent,
    * the endpoint responds with 404.
@@ -309,7 +306,7 @@ export const noPeerMetrics: PeerMetrics = {
 
 /** What the sender of a request to the peer port has proven. Its headers, such as the member ID, prove nothing. */
 export interface PeerCaller {
-  /** Whether it presented a certificate that is accepted for members. */
+  /** Whether it presented a member's certificate. */
   readonly isMember: boolean;
   /** The auth token of the client on whose behalf it is sent. */
   readonly token: string | undefined;

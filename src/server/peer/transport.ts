@@ -12,6 +12,7 @@ import {
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../../raft/index.ts";
 import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.ts";
 import { EntryFrames } from "./codec/msgapp.ts";
+import { identifyCaller } from "./http/caller.ts";
 import { type PeerDialer, type PeerRoutes, peerDialer, UrlPicker } from "./http/client.ts";
 import type { PeerIdentity } from "./http/identity.ts";
 import {
@@ -30,6 +31,7 @@ import type { StreamKind } from "./messages/stream-reader.ts";
 import type { StoreKind } from "./port.ts";
 import {
   noPeerMetrics,
+  type PeerCaller,
   type PeerCandidate,
   type PeerHandler,
   type PeerMetrics,
@@ -57,7 +59,7 @@ import { createQueries, Prober, statePath } from "./queries/queries.ts";
 import { renewalBatchPath } from "./queries/renewal-batch.ts";
 import { serveSharedCa, sharedCaPath } from "./queries/shared-ca.ts";
 import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";
-import { serveStore, storePath } from "./snapshots/store-recovery.ts";
+import { type StoreEndpointOptions, serveStore, storePath } from "./snapshots/store-endpoint.ts";
 import { SnapshotUploader } from "./snapshots/uploader.ts";
 
 interface TransportDeps {
@@ -76,6 +78,10 @@ interface TransportDeps {
   readonly routes?: PeerRoutes;
   /** Overrides a member's recorded peer URLs, for a machine that has moved since the cluster recorded them. */
   readonly movedUrls?: ((id: bigint, recorded: readonly string[]) => readonly string[]) | undefined;
+  /** See `CallerRules`. @default false */
+  readonly hasAllowedNames?: boolean;
+  /** Whether clients need a certificate. @default false */
+  readonly requiresClientCert?: boolean;
 }
 
 /** A transport with its server side. */
@@ -102,6 +108,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   readonly #clones: CloneFilter;
   readonly #closeDialer: () => void;
   readonly #movedUrls: TransportDeps["movedUrls"];
+  readonly #hasAllowedNames: boolean;
   readonly #links = new Map<bigint, PeerLink>();
   readonly #remotes = new Map<bigint, Pipeline>();
   /** Members whose messages were dropped, and that `#reportUnreachable` has yet to report. */
@@ -120,6 +127,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#deps = { clock, logger, metrics, dial, logLimiter, timeouts };
     this.#closeDialer = () => dialer.close();
     this.#movedUrls = deps.movedUrls;
+    this.#hasAllowedNames = deps.hasAllowedNames ?? false;
     this.#logLimiter = logLimiter;
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
@@ -134,7 +142,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     const bodies = { bytes: 0 };
     const served = { own, handler, directory: this, logLimiter, clock, bodies, logger, metrics, probes };
     const router = requestRouter(
-      { ...served, clones: this.#clones },
+      { ...served, clones: this.#clones, dial, requiresClientCert: deps.requiresClientCert ?? false },
       deps.onInternalError ?? logInternalErrors(logger),
     );
     this.#server = new HttpServer(router, { clock, logLimiter });
@@ -228,6 +236,15 @@ class HttpTransport implements ServedTransport, PeerDirectory {
 
   isMember(id: bigint): boolean {
     return this.#links.has(id);
+  }
+
+  listUrls(id: bigint): readonly string[] {
+    return this.#links.get(id)?.picker.pickedFirst ?? [];
+  }
+
+  identify(request: IncomingMessage): PeerCaller {
+    const listPeerUrls = (): string[] => [...this.#links.values()].flatMap(({ picker }) => picker.all);
+    return identifyCaller(request, { hasAllowedNames: this.#hasAllowedNames, listPeerUrls });
   }
 
   attach(id: bigint, kind: StreamKind, response: ServerResponse): void {
@@ -364,7 +381,7 @@ type Endpoint = (request: IncomingMessage, response: ServerResponse) => void | P
 
 /** All endpoints of a peer URL. */
 function requestRouter(
-  options: SnapshotEndpointOptions & { readonly clones: CloneFilter },
+  options: SnapshotEndpointOptions & StoreEndpointOptions & { readonly clones: CloneFilter },
   onInternalError: OnInternalError,
 ): RequestListener {
   const snapshots = new SnapshotEndpoint(options);

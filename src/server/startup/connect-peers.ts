@@ -66,6 +66,8 @@ export function connectPeers(
         probes,
         timeouts: { readMs: settings.raftReadTimeoutMs, writeMs: settings.raftWriteTimeoutMs },
         routes: tls.peerRoutes,
+        hasAllowedNames: settings.peerCertAllowedCn.length + settings.peerCertAllowedHostname.length > 0,
+        requiresClientCert: settings.clientCertAuth || settings.trustedCaFile !== "",
         movedUrls: moved && ((id, recorded) => moved.urlsOf(id, recorded)),
       },
     );

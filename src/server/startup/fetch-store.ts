@@ -7,11 +7,12 @@ import type { TlsOptions } from "../../client/light/index.ts";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { etcdVersion } from "../../platform/config/index.ts";
 import type { MemberIdentity, MemberPlace } from "../core/index.ts";
-import { fetchPeerStore, type PeerRoutes, peerDialer } from "../peer/index.ts";
+import { fetchPeerStore, type PeerRoutes, peerDialer, type StoreInbox } from "../peer/index.ts";
 
 export interface StoreSources {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly inbox: StoreInbox;
   readonly ownPeerUrls: readonly string[];
   /** The TLS and HTTP proxy settings for connections to peer URLs. */
   readonly routes: PeerRoutes | undefined;

@@ -17,7 +17,7 @@ import {
   startReading,
 } from "../../platform/host/index.ts";
 import { IoThreads, planThreads } from "../../platform/io-threads/index.ts";
-import { type HttpHandler, http1Server, profileEndpoints } from "../../wire/http/index.ts";
+import { createAccessRules, type HttpHandler, http1Server, profileEndpoints } from "../../wire/http/index.ts";
 import type { Profiler } from "../../wire/pprof/index.ts";
 import {
   clientEndpoints,
@@ -31,7 +31,7 @@ import {
 import { type AuditOutput, createClientServer, UserLimits } from "../api/index.ts";
 import { grpcOverheadBytes, type Member } from "../core/index.ts";
 import type { WatchedLimits } from "../limits-file/index.ts";
-import { createRepairingServer, type DataPosition } from "../peer/index.ts";
+import { createRepairingServer, type DataPosition, type StoreInbox } from "../peer/index.ts";
 import {
   type Accept,
   acceptAt,
@@ -181,6 +181,7 @@ export class Listeners {
   serveRepairing(
     settings: Settings,
     deps: Pick<ListenersDeps, "logger" | "tls" | "clock" | "metrics"> & {
+      readonly inbox: StoreInbox;
       condition(): DataCondition;
       position(): DataPosition | undefined;
     },
@@ -196,9 +197,10 @@ export class Listeners {
       clock,
     });
     const source = { condition, metrics: async () => (await deps.metrics.scrape()).text };
-    const rules = { corsOrigins: settings.cors, hosts: settings.hostWhitelist };
+    const rules = createAccessRules(settings);
     for (const listener of [this.#clients, this.#metrics]) {
-      const server = http1Server(repairingEndpoints(source, listener === this.#clients ? rules : undefined), logger);
+      const hosts = listener === this.#clients ? rules.hosts : [];
+      const server = http1Server(repairingEndpoints(source, { ...rules, hosts }), logger);
       const onReplaced = (): void => server.close().closeAllConnections();
       listener.open({
         accept: (socket) => void server.emit("connection", socket),
@@ -221,7 +223,7 @@ export class Listeners {
     const { logger, tls, profiler, clock } = deps;
     const source = endpointSource(deps);
     const areCertificatesUsers = settings.clientCertAuth;
-    const rules = { corsOrigins: settings.cors, hosts: settings.hostWhitelist };
+    const rules = createAccessRules(settings);
     const limits = deps.limits && new UserLimits(deps, deps.limits.table);
     if (limits !== undefined) deps.limits?.follow((table) => limits.use(table));
     const onInternalError = internalErrorReporter({ ...deps, metrics: deps.metrics.etcd });
@@ -267,7 +269,7 @@ export class Listeners {
         timeoutMs: settings.grpcKeepaliveTimeoutMs,
       },
     });
-    const metrics = http1Server(metricsEndpoints(source), logger, { onInternalError });
+    const metrics = http1Server(metricsEndpoints(source, rules), logger, { onInternalError });
     const accept = (socket: Duplex): void => {
       this.tlsReporter.recordClient(socket);
       clients.accept(socket);

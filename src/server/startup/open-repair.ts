@@ -3,7 +3,7 @@ import type { Settings } from "../../platform/config/index.ts";
 import type { Metrics, SystemdNotify } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import { type DataFault, type MemberDeps, type MemberDirs, Repair, type RepairSources } from "../core/index.ts";
-import { fetchDataPosition, fetchDataReport, peerDialer } from "../peer/index.ts";
+import { fetchDataPosition, fetchDataReport, peerDialer, StoreInbox } from "../peer/index.ts";
 import { type MemberTls, tlsAsClient } from "../service/index.ts";
 import type { Listeners } from "./listeners.ts";
 import type { MovedMembers } from "./moved-members.ts";
@@ -40,8 +40,9 @@ export function openRepair(
   deps: OpenRepairDeps,
 ): Pick<MemberDeps, "openBackend"> & { readonly repair: Repair } {
   const { dirs, disk, logger, metrics, listeners, notify } = deps;
-  const serveStatus = (): void =>
-    listeners.serveRepairing(settings, { ...deps, condition: () => repair.condition, position: () => repair.position });
+  const inbox = new StoreInbox();
+  const status = { condition: () => repair.condition, position: () => repair.position };
+  const serveStatus = (): void => listeners.serveRepairing(settings, { ...deps, ...status, inbox });
   const report = reportMigration(deps);
   const onMigration: typeof report = (progress) => {
     serveStatus();
@@ -52,7 +53,7 @@ export function openRepair(
     name: settings.name,
     isAutomatic: settings.autoRepair,
     checkIntervalMs: settings.dataCheckIntervalMs,
-    sources: connectSources(settings, deps),
+    sources: connectSources(settings, { ...deps, inbox }),
     openOffline: (path) => openLevelBackend({ path, disk, logger, onMigration }),
     onMigration,
     onDelay({ detail, remedy }) {
@@ -67,7 +68,8 @@ export function openRepair(
   return { repair, openBackend: () => openLevelBackend({ ...deps, path: dirs.store, onMigration }) };
 }
 
-function connectSources(settings: Settings, { clock, logger, tls, moved }: OpenRepairDeps): RepairSources {
+function connectSources(settings: Settings, deps: OpenRepairDeps & { readonly inbox: StoreInbox }): RepairSources {
+  const { clock, logger, tls, moved, inbox } = deps;
   const routes = tls.peerRoutes;
   // These requests use no connection pool, so the dialer does not have to be closed.
   const { dial } = peerDialer(routes);
@@ -78,7 +80,7 @@ function connectSources(settings: Settings, { clock, logger, tls, moved }: OpenR
     // The module is loaded lazily, because it needs the full client library and few members ever fetch a store.
     async *fetch(own, from) {
       const { fetchStore } = await import("./fetch-store.ts");
-      const sources = { clock, logger, ownPeerUrls, routes, tls: tlsAsClient(settings) };
+      const sources = { clock, logger, inbox, ownPeerUrls, routes, tls: tlsAsClient(settings) };
       yield* fetchStore(own, moved?.placeOf(from) ?? from, sources);
     },
   };

@@ -9,6 +9,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { statusOf } from "../../support/cluster/observe.ts";
+import { getText } from "../../support/get-text.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { addUsers, UserClient } from "./support/users.ts";
 
@@ -45,13 +46,13 @@ async function storeRequester(cluster: Cluster): Promise<(token?: string) => Pro
   };
 }
 
-test("with authentication enabled, the store is sent only to an administrator", async () => {
+test("with authentication enabled, the store is not sent in a response", async () => {
   await Cluster.with({ members: [{ kind: "appliance" }] }, async (cluster) => {
     const request = await storeRequester(cluster);
     assert.equal(await request(), 200);
     const { ann, root } = await enableAuth(cluster.members[0]!);
     const statuses = [await request(), await request("a.1"), await request(ann), await request(root)];
-    assert.deepEqual(statuses, [403, 403, 403, 200]);
+    assert.deepEqual(statuses, [403, 403, 403, 403]);
   });
 });
 
@@ -67,6 +68,34 @@ test("authentication of the v2 API protects the store too", async () => {
     assert.equal(await request(), 403);
   });
 });
+
+for (const peerScheme of ["http", "https"] as const) {
+  test(`where clients need certificates, only a member's downloads the store over ${peerScheme}`, async (t) => {
+    const ca = await TestCa.create(t);
+    const hosts = [loopbackHost, "localhost"];
+    const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
+    await Cluster.with({ members: [1, 2].map(() => ({ kind: "appliance", tls, peerScheme })) }, async (cluster) => {
+      const [first, second] = await Promise.all(cluster.members.map(async (one) => (await statusOf(one)).header!));
+      const headers = {
+        "X-Etcd-Cluster-ID": first!.clusterId.toString(16),
+        "X-Server-From": second!.memberId.toString(16),
+        "X-Server-Version": "3.7.0",
+      };
+      const others = [
+        await ca.issue("app", { hosts: [], usages: ["clientAuth"] }),
+        await ca.issue("app-on-the-host", { hosts, usages: ["clientAuth"] }),
+        await ca.issue("app-with-both-usages", { hosts: [] }),
+      ];
+      const url = `${cluster.members[0]!.peerUrl}/appliance/store`;
+      const statuses = [];
+      for (const files of [tls, ...others]) {
+        const options = { headers, tls: peerScheme === "https" ? { ...tls, ...files } : undefined };
+        statuses.push((await getText(url, options))?.status);
+      }
+      assert.deepEqual(statuses, [peerScheme === "https" ? 200 : 403, 403, 403, 403]);
+    });
+  });
+}
 
 test("a learner is promoted only for an administrator, also through a follower", async () => {
   const members = [{ kind: "appliance" }, { kind: "appliance" }] as const;

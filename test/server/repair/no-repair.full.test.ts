@@ -124,13 +124,3 @@ test("with users, a member is repaired over peer TLS, even if its WAL has lost i
     },
   );
 });
-
-test("with users and without peer certificates, a damaged member does not give up its data", async () => {
-  await withData(three, async (cluster, [m1]) => {
-    await shortenLog(m1);
-    await enableUsers(m1);
-    damageBackend(m1.dataDir);
-    await awaitCondition(m1, ({ detail, remedy }) => /peer certificates/.test(detail) && /--replace m1/.test(remedy));
-    assertNothingReplaced(cluster);
-  });
-});

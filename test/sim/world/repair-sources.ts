@@ -18,7 +18,6 @@ interface SourcesDeps {
   findMachine(peerUrl: string): Machine | undefined;
 }
 
-const caller = { isMember: true, token: undefined };
 const timeoutMs = 2_000;
 
 /** The requests of a member that checks or repairs its data, over the simulated network. */
@@ -38,7 +37,7 @@ export function simulatedSources({ own, incarnation, network, findMachine }: Sou
       if (other === undefined || !(await cross(other.id))) return "silent";
       const endpoint = network.endpoint(other.id ?? 0n);
       if (endpoint === undefined) return "silent";
-      const reporting = endpoint.incarnation.sleep(0).then(() => endpoint.handler.reportData!(query, caller));
+      const reporting = endpoint.incarnation.sleep(0).then(() => endpoint.handler.reportData!(query));
       const report = await unlessDead(reporting, { worker: endpoint.incarnation, waiter: incarnation }).catch(
         (error: unknown) => {
           if (!(error instanceof EtcdError || endpoint.incarnation.isOver)) throw error;
@@ -52,13 +51,13 @@ export function simulatedSources({ own, incarnation, network, findMachine }: Sou
       const isCut = network.isCut(own.id ?? 0n, id) || network.isCut(id, own.id ?? 0n);
       await incarnation.sleep(isCut ? timeoutMs : 1);
       if (isCut || other === undefined) return "silent";
-      const position = other.isRepairing ? other.position : network.endpoint(id)?.handler.reportPosition?.(caller);
+      const position = other.isRepairing ? other.position : network.endpoint(id)?.handler.reportPosition?.();
       await incarnation.sleep(1);
       return position ?? "silent";
     },
     async *fetch(_own, { id }) {
       const endpoint = (await cross(id)) ? network.endpoint(id) : undefined;
-      const copy = endpoint?.handler.copyStore(caller);
+      const copy = endpoint?.handler.copyStore();
       if (endpoint === undefined || copy === undefined) throw new Error("the member sends no store");
       const reading = copy.prepare().then(() => Array.fromAsync(copy.chunks()));
       const lives = { worker: endpoint.incarnation, waiter: incarnation };

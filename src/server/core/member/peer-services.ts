@@ -1,4 +1,4 @@
-import { EtcdError, etcdError, formatHexId } from "../../../platform/base/index.ts";
+import { formatHexId } from "../../../platform/base/index.ts";
 import { encodeMembers } from "../../../store/membership/index.ts";
 import { V2Error } from "../../../store/v2store/index.ts";
 import type { DataPosition, DataQuery, DataReport, PeerCaller, QuotaReport } from "../../peer/index.ts";
@@ -10,7 +10,7 @@ interface PeerServicesDeps {
   /** Returns the member. It is not called until a request needs the member. */
   member(): Member;
   readonly cluster: Cluster;
-  reportData(query: DataQuery): Promise<Omit<DataReport, "sendsStore">>;
+  reportData(query: DataQuery): Promise<DataReport>;
   reportPosition(): DataPosition;
   reportQuota?(): QuotaReport | undefined;
 }
@@ -49,29 +49,11 @@ export function peerServices(deps: PeerServicesDeps): PeerServices {
         ...(quota && { quota }),
       };
     },
-    reportData: async (query, caller) => ({ ...(await reportData(query)), sendsStore: mayCopyStore(member(), caller) }),
-    reportPosition: (caller) => ({ ...reportPosition(), ...(!mayCopyStore(member(), caller) && { store: undefined }) }),
-    copyStore: (caller) => {
-      requireStoreAccess(member(), caller);
-      return member().snapshots.open({ withV2: true });
-    },
+    reportData,
+    reportPosition,
+    copyStore: () => member().snapshots.open({ withV2: true }),
+    isAuthEnabled: () => member().users.isAuthEnabled || isV2AuthEnabled(member()),
   };
-}
-
-function requireStoreAccess(member: Member, caller: PeerCaller): void {
-  requireAdministrator(member, caller);
-  // The store also has the keys and password hashes of the v2 API.
-  if (!caller.isMember && isV2AuthEnabled(member)) throw etcdError("PermissionDenied");
-}
-
-function mayCopyStore(member: Member, caller: PeerCaller): boolean {
-  try {
-    requireStoreAccess(member, caller);
-    return true;
-  } catch (error) {
-    if (error instanceof EtcdError) return false;
-    throw error;
-  }
 }
 
 /**

@@ -27,6 +27,7 @@ export type PeerServices = Pick<
   | "reportData"
   | "reportPosition"
   | "copyStore"
+  | "isAuthEnabled"
 > & { renewLeases(ids: readonly bigint[], confirmedIndex?: number): Promise<BatchedTtl[]> };
 
 interface PeersDeps {

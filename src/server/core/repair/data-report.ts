@@ -29,7 +29,7 @@ interface DataReportDeps {
  * The report is linearizable: it includes everything that was committed before the query.
  * @throws {EtcdError} without a quorum
  */
-export async function reportData(query: DataQuery, deps: DataReportDeps): Promise<Omit<DataReport, "sendsStore">> {
+export async function reportData(query: DataQuery, deps: DataReportDeps): Promise<DataReport> {
   const { identity, raft, barrier, cluster, state } = deps;
   if (raft.leader === noMember) throw etcdError("NoLeader");
   await barrier.wait();

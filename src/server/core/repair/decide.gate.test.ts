@@ -67,18 +67,10 @@ function* listClusters(): Generator<ClusterFacts> {
     intact,
     damagedVoters: 0,
     majority: intact,
-    sendsStore: true,
     leader: { index: 50, term: 7 },
   };
   const oneDamaged = { intact: intact.slice(1), damagedVoters: 1, majority: [] };
-  for (const change of [
-    {},
-    { isRemoved: true },
-    { majority: [] },
-    { sendsStore: false },
-    { leader: undefined },
-    oneDamaged,
-  ]) {
+  for (const change of [{}, { isRemoved: true }, { majority: [] }, { leader: undefined }, oneDamaged]) {
     yield { ...clusterOf(["ahead", "ahead"]), quorum: { ...healthy, ...change } };
   }
 }

@@ -100,9 +100,6 @@ function planBackend(facts: Facts, need: BackendNeed): BackendStep | Obstacle {
     const text = "check its disk space and its connection to the other members, and run: systemctl restart etcd";
     return createObstacle(`its repair has failed (${failures.fetch ?? failures.local})`, { kind: "text", text });
   }
-  if (quorum?.intact.length && !quorum.sendsStore) {
-    return createObstacle("with users enabled, a repair needs peer certificates", { kind: "replace" });
-  }
   const reason =
     quorum?.intact.length || backend.kind === "diverged"
       ? "its repair waits for a majority that agrees"
@@ -143,9 +140,8 @@ function planFetch(facts: Facts, need: BackendNeed): BackendStep | undefined {
  */
 function chooseSources({ backend }: Facts, { cluster, indexMin }: BackendNeed): readonly ClusterMember[] {
   const { quorum, voters, peers } = cluster;
-  if (backend.kind === "diverged" || isQuorum(quorum?.intact.length ?? 0, voters))
-    return quorum?.sendsStore ? quorum.majority : [];
-  if (quorum?.intact.length) return quorum.sendsStore ? quorum.intact : [];
+  if (backend.kind === "diverged" || isQuorum(quorum?.intact.length ?? 0, voters)) return quorum?.majority ?? [];
+  if (quorum?.intact.length) return quorum.intact;
   return peers
     .filter(({ position }) =>
       typeof position === "string" ? position === "unsupported" : (position.store?.index ?? -1) >= indexMin,

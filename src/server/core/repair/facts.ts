@@ -88,8 +88,6 @@ export interface QuorumFacts {
   readonly damagedVoters: number;
   /** Those of `intact` that have equal hashes, if they are a majority of all voters. Otherwise it is empty. */
   readonly majority: readonly ClusterMember[];
-  /** Whether this member has the permission to download a backend. */
-  readonly sendsStore: boolean;
   /** The leader's last entry, if it is committed, and every other voter has responded without a higher term. */
   readonly leader: EntryPosition | undefined;
 }

@@ -75,7 +75,6 @@ function describeQuorum(survey: Survey): QuorumFacts {
     intact: intact.map(({ member }) => member),
     damagedVoters: survey.respondents.length - intact.length,
     majority: intact.length < survey.quorum ? [] : intact.map(({ member }) => member),
-    sendsStore: intact.some(({ report }) => report.sendsStore),
     leader: findLeader(survey),
   };
 }

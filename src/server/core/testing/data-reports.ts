@@ -11,6 +11,6 @@ export function votersUpTo(count: number): ClusterMember[] {
 /** The report of a healthy member of cluster 9. */
 export function reportOf(members: readonly ClusterMember[], id: number, fields: Partial<DataReport> = {}): DataReport {
   const position = { term: 5, revision: 10, compactRevision: 2 };
-  const health = { isDamaged: false, sendsStore: true };
+  const health = { isDamaged: false };
   return { memberId: `${id}`, clusterId: "9", members: encodeMembers(members), ...position, ...health, ...fields };
 }

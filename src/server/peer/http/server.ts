@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock, LogFields, Logger, MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import { browserRejection, noForeignPages } from "../../../wire/http/index.ts";
 import {
   connectionsMax,
   logIntervalMs,
@@ -10,6 +11,7 @@ import {
   requestHeadBytesMax,
   requestHeadTimeoutMs,
 } from "../limits.ts";
+import { readHeader } from "./identity.ts";
 
 export type RequestListener = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -40,8 +42,12 @@ export class HttpServer {
     const times = { headersTimeout: 0, requestTimeout: 0, keepAliveTimeout: 0 };
     this.#server = createServer({ ...times, maxHeaderSize: requestHeadBytesMax }, (request, response) => {
       this.#begun(request.socket, response);
-      listener(request, response);
+      const rejection = checkBrowser(request);
+      if (rejection === undefined) listener(request, response);
+      else respondError(request, response, rejection);
     });
+    // Node would send "100 Continue" for any request. Here the listener decides.
+    this.#server.on("checkContinue", (request, response) => this.#server.emit("request", request, response));
     this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => {
       // Only parse errors are logged here. A broken connection is reported by the handlers of its requests.
       const isMalformed = error.code?.startsWith("HPE_") === true;
@@ -107,6 +113,13 @@ export class HttpServer {
     const remote = socket.remoteAddress ?? "unknown";
     this.#logLimiter.warn(message, remote, { "remote-addr": remote, error });
   }
+}
+
+/** `--cors` does not apply to the peer port. */
+function checkBrowser({ method = "GET", headers, socket }: IncomingMessage): ReturnType<typeof browserRejection> {
+  const get = (name: string): string | undefined => readHeader(headers, name);
+  const request = { method, headers: { get }, host: headers.host ?? "", isTls: "encrypted" in socket };
+  return browserRejection(noForeignPages, request);
 }
 
 /** Names and texts may come from remote peers, so they are truncated. */

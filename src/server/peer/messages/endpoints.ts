@@ -17,12 +17,15 @@ import {
 import type { PeerLogLimiter } from "../http/server.ts";
 import { type BodiesInMemory, RequestError, readBody, requireMethod, respondNoContent } from "../http/server.ts";
 import { messageBytesMax } from "../limits.ts";
-import type { PeerCandidate, PeerHandler, PeerMetrics, ProbeListener, StoreKind } from "../port.ts";
+import type { PeerCaller, PeerCandidate, PeerHandler, PeerMetrics, ProbeListener, StoreKind } from "../port.ts";
 import type { StreamKind } from "./stream-reader.ts";
 
 /** The part of the transport that the endpoints use to look up members and to pass on their traffic. */
 export interface PeerDirectory {
   isMember(id: bigint): boolean;
+  /** The registered peer URLs of another member. */
+  listUrls(id: bigint): readonly string[];
+  identify(request: IncomingMessage): PeerCaller;
   /** Uses `response` as the outgoing stream to the member. Its headers must have been sent. */
   attach(id: bigint, kind: StreamKind, response: ServerResponse): void;
   /** Records the kind of store that the member has announced. See `StoreKind`. */

@@ -2,7 +2,6 @@
 // `GET /appliance/data`: the response is a `DataPosition` as JSON.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type Clock, EtcdError, type Logger } from "../../../platform/base/index.ts";
-import { identifyCaller } from "../http/caller.ts";
 import { type QueryDeps, queryAny } from "../http/client.ts";
 import {
   HttpServer,
@@ -17,6 +16,7 @@ import {
 import { dataHashTimeoutMs, queryRequestBytesMax, queryTimeoutMs } from "../limits.ts";
 import type { RaftEndpointOptions } from "../messages/endpoints.ts";
 import type { DataPosition, DataQuery, DataResponse, PositionResponse } from "../port.ts";
+import type { StoreInbox } from "../snapshots/fetch-store.ts";
 
 export const dataReportPath = "/appliance/data";
 
@@ -26,12 +26,12 @@ export async function serveDataReport(
   response: ServerResponse,
 ): Promise<void> {
   if (handler.reportData === undefined || handler.reportPosition === undefined) throw notFound();
-  if (request.method === "GET")
-    return respondJson(response, JSON.stringify(handler.reportPosition(identifyCaller(request))));
+  if (request.method === "GET") return respondJson(response, JSON.stringify(handler.reportPosition()));
   requireMethod(request, response, "POST");
   const query = parseQuery(await readBody(request, { clock, bodies, bytesMax: queryRequestBytesMax }));
   try {
-    respondJson(response, JSON.stringify(await handler.reportData(query, identifyCaller(request))));
+    // Release 1.4 does not request the store without `sendsStore`.
+    respondJson(response, JSON.stringify({ ...(await handler.reportData(query)), sendsStore: true }));
   } catch (cause) {
     throw cause instanceof EtcdError ? new RequestError(503, cause.message, { cause }) : cause;
   }
@@ -52,9 +52,11 @@ function parseQuery(body: Buffer): DataQuery {
 export function createRepairingServer(deps: {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly inbox: StoreInbox;
   position(): DataPosition | undefined;
 }): HttpServer {
   const listener: RequestListener = (request, response) => {
+    if (deps.inbox.take(request, response)) return;
     const body = request.method === "GET" ? deps.position() : ("repairing" satisfies DataResponse);
     if (request.url === dataReportPath && body !== undefined) respondJson(response, JSON.stringify(body));
     else request.socket.destroy();

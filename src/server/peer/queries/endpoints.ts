@@ -10,7 +10,6 @@ import {
   sizeVarint,
   writeVarint,
 } from "../../../wire/protobuf/index.ts";
-import { identifyCaller } from "../http/caller.ts";
 import { clusterIdHeader } from "../http/identity.ts";
 import { notFound, RequestError, readBody, requireMethod, respond, respondJson } from "../http/server.ts";
 import { queryRequestBytesMax, renewalsPerBatchMax } from "../limits.ts";
@@ -76,7 +75,7 @@ export const serveDowngradeEnabled = getEndpoint("text/plain", async ({ handler 
 
 /** `POST /members/promote/<decimal id>` */
 export async function servePromotion(
-  { own, handler }: Options,
+  { own, handler, directory }: Options,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -85,7 +84,9 @@ export async function servePromotion(
   const text = pathOf(request).slice("/members/promote/".length);
   const isId = /^\d{1,20}$/.test(text) && BigInt(text) <= 0xffff_ffff_ffff_ffffn;
   if (!isId) throw new RequestError(404, `member ${text} not found in cluster`);
-  const members = await callHandler(promotionFailures, () => handler.promote(BigInt(text), identifyCaller(request)));
+  const members = await callHandler(promotionFailures, () =>
+    handler.promote(BigInt(text), directory.identify(request)),
+  );
   respondJson(response, members);
 }
 

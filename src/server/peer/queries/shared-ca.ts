@@ -1,7 +1,6 @@
 // Appliance members send each other their copies of the CA. The key is only ever sent to the peer URL of a member, and
 // never in a response: `GET` returns a digest of the receiver's copy, and `POST` delivers the sender's copy.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { identifyCaller } from "../http/caller.ts";
 import { type QueryDeps, queryAny } from "../http/client.ts";
 import { notFound, RequestError, readBody, requireMethod, respond } from "../http/server.ts";
 import { sharedCaBytesMax } from "../limits.ts";
@@ -10,11 +9,11 @@ import type { RaftEndpointOptions } from "../messages/endpoints.ts";
 export const sharedCaPath = "/appliance/ca";
 
 export async function serveSharedCa(
-  { handler: { sharedCa }, clock, bodies }: Pick<RaftEndpointOptions, "handler" | "clock" | "bodies">,
+  { handler: { sharedCa }, directory, clock, bodies }: RaftEndpointOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  if (sharedCa === undefined || !identifyCaller(request).isMember) throw notFound();
+  if (sharedCa === undefined || !directory.identify(request).isMember) throw notFound();
   if (request.method === "GET") return respond(response, "text/plain", sharedCa.digest());
   requireMethod(request, response, "POST");
   const body = await readBody(request, { clock, bodies, bytesMax: sharedCaBytesMax });

@@ -141,6 +141,7 @@ export class TestPeer {
       promote: refuse,
       hashKv: refuse,
       copyStore: () => undefined,
+      isAuthEnabled: () => false,
     };
   }
 }
