@@ -63,7 +63,7 @@ export async function simulateProxy(joinFile: string, clock: Clock): Promise<Sim
     logger,
     id: file.name,
     isReadonly: false,
-    access: { hosts: settings.hostWhitelist, corsOrigins: undefined },
+    access: { hosts: [], hostNames: [], corsOrigins: [] },
     failureWaitMs: settings.proxyFailureWaitMs,
     refreshIntervalMs: settings.proxyRefreshIntervalMs,
     dialTimeoutMs: settings.proxyDialTimeoutMs,

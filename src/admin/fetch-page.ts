@@ -17,6 +17,8 @@ export interface Page {
   readonly certificate: ServerCertificate | undefined;
   /** The cluster ID in lower-case hex, in responses from a peer address. */
   readonly clusterId: string | undefined;
+  /** Whether the server lets web pages of all origins read the response. */
+  readonly allowsAnyOrigin: boolean;
 }
 
 interface ServerCertificate {
@@ -41,6 +43,7 @@ export async function fetchPage(
     date: date === undefined ? undefined : new Date(date),
     certificate: certificate && describeCertificate(certificate),
     clusterId: typeof clusterId === "string" ? clusterId : undefined,
+    allowsAnyOrigin: headers["access-control-allow-origin"] === "*",
   };
 }
 

@@ -29,6 +29,9 @@ export type { DoctorParams } from "../admin/doctor/catalog.ts";
 
 export const consoleHeader = "X-Etcd-Console";
 
+/** Names the session of `etcdctl console` in the fragment after a login, and in the query of a websocket. */
+export const sessionParameter = "session";
+
 export interface ConsoleError {
   /** gRPC's code. */
   readonly code: number;

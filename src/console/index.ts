@@ -16,6 +16,7 @@ export {
   listBackups,
   runDoctor,
 } from "./backend/reports.ts";
-export { checkRequestOrigin, checkWebsocketOrigin, isKnownHost } from "./backend/same-site.ts";
+export { checkRequestOrigin } from "./backend/same-site.ts";
 export { toConsoleCertificate, toConsoleMembers } from "./backend/shown-facts.ts";
 export type * from "./contract.ts";
+export { consoleHeader, sessionParameter } from "./contract.ts";

@@ -185,6 +185,7 @@ export const doctorMeanings = {
   "hashes-ok": "`peers` have the same data at `revision`",
   "hashes-unknown": "Some members could not be compared (`reason`)",
   "leader-mismatch": "Members report different leaders",
+  "cors-allows-all": "`--cors` is `*`, so web pages of all sites can send requests to the server",
   "login-required": "Some checks were skipped, because they need a user with the role `root`",
   "member-unstarted": "`memberId` at `peerUrls` was added but never started",
   "members-not-queried": "`skipped` of the `members` were not queried",

@@ -67,6 +67,7 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "hashes-ok": noCommand,
   "hashes-unknown": noCommand,
   "leader-mismatch": noCommand,
+  "cors-allows-all": noCommand,
   "login-required": noCommand,
   "member-cloned": testedIn(members),
   "member-unstarted": testedIn(members),

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { get } from "node:https";
+import { get, type RequestOptions } from "node:https";
 import type { ClientTls } from "./etcd-client.ts";
 
 /** A server under test may be slow, never stuck. */
@@ -8,6 +8,7 @@ const responseWithinMs = 10_000;
 interface GetOptions {
   /** For https URLs. */
   readonly tls?: ClientTls | undefined;
+  readonly headers?: Record<string, string>;
   /** @default 10000 */
   readonly withinMs?: number;
 }
@@ -20,22 +21,22 @@ interface TextResponse {
 /** Sends a request over HTTP/1.1; undefined without a response. */
 export async function getText(
   url: string,
-  { tls, withinMs = responseWithinMs }: GetOptions = {},
+  { tls, headers = {}, withinMs = responseWithinMs }: GetOptions = {},
 ): Promise<TextResponse | undefined> {
   const signal = AbortSignal.timeout(withinMs);
   try {
-    if (tls !== undefined) return await getSecurely(url, tls, signal);
-    const response = await fetch(url, { signal });
+    if (tls !== undefined) return await getSecurely(url, tls, { signal, headers });
+    const response = await fetch(url, { signal, headers });
     return { status: response.status, body: await response.text() };
   } catch {
     return undefined;
   }
 }
 
-function getSecurely(url: string, tls: ClientTls, signal: AbortSignal): Promise<TextResponse> {
+function getSecurely(url: string, tls: ClientTls, options: RequestOptions): Promise<TextResponse> {
   const [ca, cert, key] = [tls.caFile, tls.cert, tls.key].map((file) => readFileSync(file));
   return new Promise((resolve, reject) => {
-    const request = get(url, { ca, cert, key, signal, agent: false }, (response) => {
+    const request = get(url, { ca, cert, key, ...options, agent: false }, (response) => {
       response.toArray().then((parts) => {
         resolve({ status: response.statusCode!, body: parts.join("") });
       }, reject);

@@ -9,7 +9,7 @@ const codes = `
   proxy-no-members quorum-unknown release-differs restart-pending setting-differs proxies-cloned member-cloned
   renewal-blocked
   alarm-corrupt alarm-nospace alarms-none backend-commit-ok backend-commit-slow backup-missing backup-not-configured
-  login-required peer-urls-dead service-status settings-peer-urls-differ settings-unchecked settings-unstartable
+  cors-allows-all login-required peer-urls-dead service-status settings-peer-urls-differ settings-unchecked settings-unstartable
   backup-copy-failed backup-future backup-unverified
   backup-recent backup-stale backup-unreadable certificate-expired certificate-expiring certificate-valid clock-skew
   clocks-ok clocks-unknown cluster-id-mismatch connection-unencrypted database-fragmented database-near-quota

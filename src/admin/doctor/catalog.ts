@@ -64,6 +64,11 @@ export const doctorCatalog = {
     text: p.message,
     remedy: "see the server's log",
   }),
+  "cors-allows-all": () => ({
+    severity: "note",
+    text: "--cors is *: any web page can send requests to it, from a browser that reaches it",
+    remedy: "remove ETCD_CORS from its settings, or list the origins that need it",
+  }),
   "login-required": () => ({
     severity: "note",
     text: "its version, database size and data were not checked: that needs a user with the role root",

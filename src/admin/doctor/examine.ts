@@ -28,6 +28,7 @@ export function examineServer(server: ServerFacts, cluster: ClusterFacts): Findi
     metrics === undefined ? [finding("metrics-unavailable", endpoint)] : examineMetrics(endpoint, metrics);
   return [
     ...conditions,
+    ...(server.allowsAnyOrigin ? [finding("cors-allows-all", endpoint)] : []),
     ...(status === undefined ? [finding("login-required", endpoint)] : examineErrors(server, cluster)),
     ...examineEncryption(server),
     ...examineCertificate(server, cluster.now),

@@ -11,6 +11,8 @@ export interface ServerFacts {
   readonly endpoint: string;
   readonly isEncrypted: boolean;
   readonly isProxy: boolean;
+  /** Whether an appliance runs with `--cors=*`. */
+  readonly allowsAnyOrigin?: boolean;
   /** The member ID, which is always undefined for a proxy. */
   readonly memberId: bigint | undefined;
   readonly status: etcdserverpb.StatusResponse | undefined;

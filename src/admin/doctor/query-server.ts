@@ -41,12 +41,13 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
     fetchConditions(get).catch(() => ({ conditions: [] }) as Reported),
   ]);
   const { tls } = parseEndpoint(endpoint);
-  const { isProxy = false, conditions } = reported;
+  const { isProxy = false, allowsAnyOrigin = false, conditions } = reported;
   return {
     ...page,
     endpoint,
     isEncrypted: tls === "always" || (tls === "optional" && clientOptions.tls !== undefined),
     isProxy,
+    allowsAnyOrigin,
     memberId: isProxy ? undefined : (status.response?.header?.memberId ?? reported.memberId),
     status: status.response,
     failure: status.failure,
@@ -119,12 +120,13 @@ async function fetchMetrics(
   }
 }
 
-type Reported = Pick<ServerFacts, "conditions"> & Partial<Pick<ServerFacts, "isProxy" | "memberId" | "members">>;
+type Reported = Pick<ServerFacts, "conditions"> &
+  Partial<Pick<ServerFacts, "isProxy" | "allowsAnyOrigin" | "memberId" | "members">>;
 
 /** @throws {Error} without a response, or if it is malformed */
 async function fetchConditions(get: Get): Promise<Reported> {
-  const { status, text } = await get(conditionsPath);
-  if (status === 200) return parseReport(JSON.parse(text));
+  const { status, text, allowsAnyOrigin } = await get(conditionsPath);
+  if (status === 200) return { ...parseReport(JSON.parse(text)), allowsAnyOrigin };
   // A member that is out of service reports only the state of its data.
   const integrity = await get("/appliance/integrity");
   if (integrity.status === 200) return { conditions: listDataConditions("", JSON.parse(integrity.text)) };

@@ -53,6 +53,7 @@ import {
   storeDir,
 } from "../../server/service/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
+import { createAccessRules } from "../../wire/http/index.ts";
 import { describeProxy } from "./describe-proxy.ts";
 import { memberConnections } from "./member-connections.ts";
 import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
@@ -204,10 +205,7 @@ async function loadProxyOptions(
       provenance.advertiseClientUrls.source.kind === "default"
         ? []
         : settings.advertiseClientUrls.map(({ href }) => href),
-    access: {
-      hosts: settings.hostWhitelist,
-      corsOrigins: provenance.cors.source.kind === "default" ? undefined : settings.cors,
-    },
+    access: createAccessRules(settings),
     failureWaitMs: settings.proxyFailureWaitMs,
     refreshIntervalMs: settings.proxyRefreshIntervalMs,
     dialTimeoutMs: settings.proxyDialTimeoutMs,

@@ -1,5 +1,7 @@
 import { render } from "preact";
 import { Page } from "./page.tsx";
+import { takeSession } from "./session.ts";
 import "./style.css";
 
+takeSession();
 render(<Page />, document.getElementById("page")!);

@@ -6,8 +6,9 @@ import { ChangesView } from "./changes/changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
 import { KeysView } from "./keys/keys-view.tsx";
 import { LeasesView } from "./leases/leases-view.tsx";
-import { Gateway } from "./model/gateway.ts";
+import { Gateway, RejectedError } from "./model/gateway.ts";
 import { quoted } from "./model/shell.ts";
+import { findSession } from "./session.ts";
 import { chinese } from "./texts/chinese.ts";
 import { english } from "./texts/english.ts";
 import { formatterFor } from "./texts/formatter.ts";
@@ -38,6 +39,7 @@ function useSession() {
       new Gateway({
         page: new URL(".", location.href).href,
         fetch: (input, init) => fetch(input, init),
+        findSession,
         token: sessionStorage.getItem(tokenId) ?? undefined,
         promptForLogin: () =>
           new Promise((resolve) => {
@@ -83,7 +85,11 @@ function useHost(gateway: Gateway, epoch: number) {
   const [host, setHost] = useState<ConsoleHost>();
   const [error, setError] = useState<unknown>();
   useEffect(() => {
-    gateway.callHost<ConsoleHost>("host").then(setHost, setError);
+    gateway.callHost<ConsoleHost>("host").then(setHost, (error: unknown) => {
+      // A page that has lost its session later may have unsaved text, so it stays.
+      if (epoch === 0 && error instanceof RejectedError && error.isVisitorUnknown) location.replace("login");
+      else setError(error);
+    });
   }, [gateway, epoch]);
   return { host, error };
 }

@@ -116,7 +116,7 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     turns,
     maxReceiveBytes: limits.requestBytesMax,
     hooks: callHooks(metrics),
-    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError, turns }),
+    onPlainRequest: http2Handler(endpoints, logger, { onInternalError, turns }),
     maxConcurrentStreams: flags.number("max-concurrent-streams"),
     keepalive: {
       minTimeMs: flags.durationMs("grpc-keepalive-min-time"),

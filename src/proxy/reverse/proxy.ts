@@ -9,7 +9,7 @@ import {
   type StatusCode,
   Turns,
 } from "../../platform/base/index.ts";
-import { http1Server } from "../../wire/http/index.ts";
+import { type AccessRules, http1Server } from "../../wire/http/index.ts";
 import {
   type ConnectionError,
   errorName,
@@ -24,7 +24,7 @@ import { HttpForwarder, type MemberTransport } from "./http/http-forwarder.ts";
 import { Http1Proxy } from "./http/http1-proxy.ts";
 import { http2Proxy } from "./http/http2-proxy.ts";
 import { ownEndpoints } from "./http/own-endpoints.ts";
-import { PlainProxy, type ProxyAccess } from "./http/plain-proxy.ts";
+import { PlainProxy } from "./http/plain-proxy.ts";
 import { clientHttp2Limits } from "./limits.ts";
 import { ClusterFollower, type Seeds } from "./members/cluster-follower.ts";
 import type { KnownCluster, ListedCluster } from "./members/known-cluster.ts";
@@ -43,7 +43,7 @@ export interface ProxyOptions {
   /** These replace the client URLs in member lists, so that clients which use the list stay on the proxy. */
   readonly advertisedUrls?: readonly string[];
   /** Access rules for plain HTTP requests. */
-  readonly access: ProxyAccess;
+  readonly access: AccessRules;
   readonly failureWaitMs: number;
   readonly refreshIntervalMs: number;
   /** For these three timeouts, 0 means none. */
@@ -142,7 +142,7 @@ export class ClusterProxy {
     });
     this.#http1 = new Http1Proxy(plain, deps.onInternalError);
     const own = ownEndpoints({ pool, listConditions, metrics: () => deps.metrics() });
-    this.#metrics = http1Server(own, logger, { onInternalError: deps.onInternalError });
+    this.#metrics = http1Server({ ...own, browsers: access }, logger, { onInternalError: deps.onInternalError });
     this.#server = new Http2Server({
       clock,
       budget: deps.budget,

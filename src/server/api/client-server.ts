@@ -101,7 +101,7 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
     budget,
     turns,
     http1,
-    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError, turns }),
+    onPlainRequest: http2Handler(endpoints, logger, { onInternalError, turns }),
     maxConcurrentStreams: options.concurrentStreamsMax,
     keepalive: options.keepalive,
   });

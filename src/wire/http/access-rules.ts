@@ -1,14 +1,30 @@
-// --cors and --host-whitelist: what browsers may do with the plain HTTP endpoints, and which Host header values are
-// accepted.
+// Applies --cors and --host-whitelist to a client port: the CORS headers, and the Host check of upstream etcd.
 
-import { stripPort } from "../../platform/address/index.ts";
+import { type EtcdUrl, stripPort } from "../../platform/address/index.ts";
+import type { BrowserRules } from "./browser-rules.ts";
 import type { HttpHandler, HttpRequest, HttpResponse } from "./http-handler.ts";
 
-export interface AccessRules {
-  /** `--cors`: allowed origins; "*" allows all. */
-  readonly corsOrigins: readonly string[];
-  /** `--host-whitelist`: host names accepted over plain HTTP; "*" allows all. */
+export interface AccessRules extends BrowserRules {
+  /** `--host-whitelist`: the only hosts accepted over plain HTTP, also from programs. Empty or "*" allows all. */
   readonly hosts: readonly string[];
+}
+
+interface AccessSettings {
+  readonly cors: readonly string[];
+  readonly hostWhitelist: readonly string[];
+  readonly advertiseClientUrls: readonly EtcdUrl[];
+  readonly listenClientUrls: readonly EtcdUrl[];
+}
+
+export function createAccessRules(settings: AccessSettings): AccessRules {
+  const { cors, hostWhitelist, advertiseClientUrls, listenClientUrls } = settings;
+  const own = [...advertiseClientUrls, ...listenClientUrls].flatMap((url) => (url.kind === "tcp" ? [url.host] : []));
+  return {
+    corsOrigins: cors,
+    hosts: hostWhitelist,
+    hostNames: [...own, ...hostWhitelist].map((name) => name.toLowerCase()),
+    hostSetting: "--host-whitelist, with all other names and addresses that clients use",
+  };
 }
 
 export function withAccessRules(rules: AccessRules, handler: HttpHandler): HttpHandler {
@@ -23,13 +39,12 @@ export function withAccessRules(rules: AccessRules, handler: HttpHandler): HttpH
 /** The response to a CORS preflight request. Only the headers matter. */
 export const preflightResponse: HttpResponse = { status: 200, headers: {}, body: "" };
 
-/** Prevents web pages from talking to the member through a name that resolves to it (DNS rebinding). */
 export function hostRejection(
   { hosts }: Pick<AccessRules, "hosts">,
   { host, isTls }: Pick<HttpRequest, "host" | "isTls">,
 ): HttpResponse | undefined {
   const name = stripPort(host);
-  if (isTls || hosts.includes("*") || hosts.includes(name)) return undefined;
+  if (isTls || hosts.length === 0 || hosts.includes("*") || hosts.includes(name)) return undefined;
   return {
     status: 421,
     headers: { "Content-Type": "text/plain; charset=utf-8" },
@@ -50,6 +65,3 @@ export function corsHeaders(
   if (origin === undefined || !rules.corsOrigins.includes(origin)) return {};
   return { ...allowed, "Access-Control-Allow-Origin": origin };
 }
-
-/** Browsers send `Origin` with every POST and websocket, also to the page's own origin. Pages cannot remove either. */
-export const browserFields: readonly string[] = ["origin", "sec-fetch-site"];

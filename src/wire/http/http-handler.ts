@@ -2,6 +2,7 @@ import type { Readable } from "node:stream";
 import { EtcdError, type Reservation } from "../../platform/base/index.ts";
 import { StatusError } from "../grpc/index.ts";
 import type { Peer } from "../http2/index.ts";
+import type { BrowserRules } from "./browser-rules.ts";
 
 /** A plain HTTP request, over HTTP/1.1 or HTTP/2. */
 export interface HttpRequest {
@@ -43,6 +44,8 @@ export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpR
 /** The plain HTTP side of a port. */
 export interface HttpEndpoints {
   readonly handle: HttpHandler;
+  /** The server applies these before `handle` and `acceptsWebsocket`. @default `noForeignPages` */
+  readonly browsers?: BrowserRules;
   /**
    * Whether the path accepts websockets. Their messages form the body, and each line of the response becomes a message.
    */

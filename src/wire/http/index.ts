@@ -1,13 +1,23 @@
 export {
   type AccessRules,
-  browserFields,
   corsHeaders,
+  createAccessRules,
   hostRejection,
   preflightResponse,
   withAccessRules,
 } from "./access-rules.ts";
 export { acceptBareLineFeeds } from "./bare-line-feeds.ts";
 export { readBody } from "./body-memory.ts";
+export {
+  type BrowserRules,
+  browserCheckedField,
+  browserFields,
+  browserRejection,
+  isFromBrowser,
+  isKnownHost,
+  isSameOrigin,
+  noForeignPages,
+} from "./browser-rules.ts";
 export { errorResponse } from "./gateway/errors.ts";
 export { jsonGateway } from "./gateway/gateway.ts";
 export { routes as gatewayRoutes } from "./gateway/routes.ts";

@@ -13,15 +13,16 @@ import {
   type StreamReceiver,
 } from "../http2/index.ts";
 import { acceptBareLineFeeds } from "./bare-line-feeds.ts";
+import { browserRejection, noForeignPages } from "./browser-rules.ts";
 import { allowHalfClose } from "./half-close.ts";
 import {
   type HttpEndpoints,
-  type HttpHandler,
   type HttpRequest,
   type HttpResponse,
   isAborted,
   isCallError,
   isWhole,
+  textResponse,
 } from "./http-handler.ts";
 import { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
 import { pieceBytes, requestStateBytes, sendStallMs } from "./limits.ts";
@@ -76,7 +77,7 @@ export function http1Server(
   logger: Logger,
   { onInternalError = logInternalErrors(logger), turns, headTimeout = defaultHeadTimeout }: Http1Options = {},
 ): Server {
-  const respond = (request: HttpRequest) => callHandler(endpoints.handle, { request, onInternalError, turns });
+  const respond = (request: HttpRequest) => callHandler(endpoints, { request, onInternalError, turns });
   const websockets = new Websockets(respond, { onInternalError, turns });
   const options: ServerOptions = {
     headersTimeout: headTimeout.timeoutMs,
@@ -86,7 +87,9 @@ export function http1Server(
     requestTimeout: 0,
     shouldUpgradeCallback(incoming) {
       try {
-        return isWebsocket(incoming) && endpoints.acceptsWebsocket(fromHttp1(incoming, neverGone));
+        if (!isWebsocket(incoming)) return false;
+        const request = fromHttp1(incoming, neverGone);
+        return checkBrowser(endpoints, request) === undefined && endpoints.acceptsWebsocket(request);
       } catch (error) {
         onInternalError(error);
         return false;
@@ -153,7 +156,7 @@ export function onClientGone({ socket }: IncomingMessage, outgoing: ServerRespon
 
 /** Handles plain HTTP/2 requests in a gRPC server. */
 export function http2Handler(
-  handler: HttpHandler,
+  endpoints: HttpEndpoints,
   logger: Logger,
   { onInternalError = logInternalErrors(logger), turns }: ServeOptions = {},
 ): (stream: Http2Stream, head: RequestHead, isLast: boolean) => StreamReceiver {
@@ -164,7 +167,7 @@ export function http2Handler(
     stream.memory.charge(requestStateBytes);
     stream.memory.retain();
     const serve = async (): Promise<void> => {
-      const response = await callHandler(handler, { request, onInternalError, turns });
+      const response = await callHandler(endpoints, { request, onInternalError, turns });
       try {
         body.resume();
         await sendHttp2(outlet, response, { isHead: head.method === "HEAD", turns });
@@ -191,13 +194,19 @@ export function http2Handler(
   };
 }
 
+function checkBrowser({ browsers = noForeignPages }: HttpEndpoints, request: HttpRequest): HttpResponse | undefined {
+  // A websocket was checked at its upgrade.
+  const rejection = request.isWebsocket ? undefined : browserRejection(browsers, request);
+  return rejection && textResponse(rejection.status, `${rejection.message}\n`);
+}
+
 async function callHandler(
-  handler: HttpHandler,
+  endpoints: HttpEndpoints,
   { request, onInternalError, turns }: { readonly request: HttpRequest } & Required<ServeOptions>,
 ): Promise<HttpResponse> {
   await turns?.take(chooseTurnWeight(request, "light"));
   try {
-    const response = await handler(request);
+    const response = checkBrowser(endpoints, request) ?? (await endpoints.handle(request));
     // Many requests may have waited for the same response, such as the metrics.
     if (isWhole(response.body) && response.body.length > pieceBytes) await turns?.take("heavy");
     return response;

@@ -7,7 +7,7 @@ import { PassThrough } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import type { Turns } from "../../platform/base/index.ts";
 import { type OnInternalError, reserveOnSocket } from "../http2/index.ts";
-import { browserFields } from "./access-rules.ts";
+import { browserFields } from "./browser-rules.ts";
 import { type HttpRequest, type HttpResponse, isCallError } from "./http-handler.ts";
 import { pieceBytes, requestStateBytes, sendStallMs, websocketMessageBytesMax } from "./limits.ts";
 import { intermediaryField } from "./proxy-protocol.ts";

@@ -23,8 +23,8 @@ export interface Answered {
 export class ConsoleAddress {
   readonly url: string;
   readonly #ca: Buffer | undefined;
-  /** As the browser keeps it. */
-  cookie: string | undefined;
+  /** As the page keeps it. */
+  session: string | undefined;
 
   /** @param url - ends with /console/ */
   constructor(url: string, ca?: Buffer) {
@@ -36,9 +36,8 @@ export class ConsoleAddress {
   open(path: string, { method, body, headers = {} }: Asked = {}): Promise<IncomingMessage> {
     const url = new URL(path, this.url);
     const given: Record<string, string | undefined> = {
-      "X-Etcd-Console": "page",
+      "X-Etcd-Console": this.session ?? "page",
       Origin: url.origin,
-      Cookie: this.cookie,
       ...(body !== undefined && { "Content-Type": "application/json" }),
       ...headers,
     };
@@ -63,7 +62,7 @@ export class ConsoleAddress {
   /** Opens the link, which has the password. @returns the answer, which leads to the page */
   async enter(): Promise<Answered> {
     const response = await this.request(`./${new URL(this.url).search}`);
-    this.cookie = response.headers["set-cookie"]?.[0]?.split(";")[0];
+    this.session = response.headers.location?.split("#session=")[1];
     return response;
   }
 

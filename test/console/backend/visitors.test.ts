@@ -69,10 +69,10 @@ test("without a user the page asks for a login, and has the rights of whoever lo
 
 test("with a user, the page is only for those who have the link", async () => {
   const { page } = readers;
-  const bare = await page.request("./", { headers: { Cookie: undefined } });
+  const bare = await page.request("login");
   assert.equal(bare.status, 401);
   assert.match(bare.body, /<form method="post"/);
-  for (const path of ["api/host", "../v3/kv/range", "main.js"]) {
+  for (const path of ["api/host", "../v3/kv/range", "api/host?session=wrong"]) {
     const { status, body } = await page.request(path, path.startsWith("..") ? range : {});
     assert.equal(status, 401, path);
     assert.equal(JSON.parse(body).login, "visitor");
@@ -80,8 +80,16 @@ test("with a user, the page is only for those who have the link", async () => {
   assert.equal((await page.request("./?password=wrong")).status, 401);
 
   const { status, headers } = await page.enter();
-  assert.deepEqual([status, headers.location], [303, "./"]);
-  assert.match(String(headers["set-cookie"]), /; HttpOnly; SameSite=Strict$/);
+  assert.equal(status, 303);
+  // Browsers would send a cookie to all ports of the host.
+  assert.equal(headers["set-cookie"], undefined);
+  const opens = (query: string) =>
+    new Promise((resolve) => {
+      const socket = new WebSocket(new URL(`../v3/watch${query}`, page.url.replace("http", "ws")));
+      socket.once("open", () => resolve(true)).once("error", () => resolve(false));
+      socket.once("open", () => socket.close());
+    });
+  assert.deepEqual([await opens(""), await opens(`?session=${page.session}`)], [false, true]);
 
   const host = await page.json<ConsoleHost>("api/host");
   assert.deepEqual([host.needsLogin, host.user], [false, "reader"]);
@@ -114,7 +122,7 @@ test("the password may be the operator's, and typed", async (t) => {
   t.after(interrupt);
   assert.equal(new URL(page.url).search, "");
   const headers = { "Content-Type": "application/x-www-form-urlencoded" };
-  const typed = await page.request("./", { body: "password=correct+horse", headers });
+  const typed = await page.request("login", { body: "password=correct+horse", headers });
   assert.equal(typed.status, 303);
 });
 

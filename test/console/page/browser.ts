@@ -26,14 +26,20 @@ export interface TestBrowser {
   readonly stop: () => Promise<void>;
 }
 
-export async function startBrowser(
-  options: { readonly width?: number; readonly height?: number; readonly locale?: string } = {},
-): Promise<TestBrowser> {
-  const { width = 1280, height = 800, locale = "en-US" } = options;
+interface BrowserOptions {
+  readonly width?: number;
+  readonly height?: number;
+  readonly locale?: string;
+  /** The address of all names that end in `.test`. */
+  readonly testHost?: string;
+}
+
+export async function startBrowser(options: BrowserOptions = {}): Promise<TestBrowser> {
+  const { width = 1280, height = 800, locale = "en-US", testHost } = options;
   const profile = await mkdtemp(join(tmpdir(), "console-browser-"));
   const context = await chromium.launchPersistentContext(profile, {
     executablePath: program,
-    args: quiet,
+    args: testHost === undefined ? quiet : [...quiet, `--host-resolver-rules=MAP *.test ${testHost}`],
     viewport: { width, height },
     locale,
   });

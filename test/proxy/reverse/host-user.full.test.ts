@@ -31,6 +31,10 @@ test("a page in Chromium is not the host user, from another origin or under a na
   if (missingBrowser !== undefined) return skipOutsideCi(t, missingBrowser);
   const site = await Site.create(t, { size: 1, initFlags: ["ETCD_IO_THREADS=2"] });
   const web = await site.addProxy("web", "--host-user", "app");
+  await web.stop();
+  web.start({ ETCD_CORS: "*" });
+  await awaitPut(web, /"revision"/);
+  await site.members[0]!.ctl("del", "app/a");
   const { context, stop } = await startBrowser();
   t.after(stop);
   const page = await context.newPage();

@@ -95,10 +95,14 @@ async function assertOnlyProgramsAreUsers(target: Target) {
 }
 
 test("a certificate's user works through a proxy and over JSON", async (t) => {
-  const initFlags = ["ETCD_AUDIT_LOG=stderr", "ETCD_CONSOLE=true", "ETCD_GRPC_GATEWAY_CERT_AUTH=true"];
+  const initFlags = ["ETCD_AUDIT_LOG=stderr", "ETCD_CONSOLE=true", "ETCD_CORS=*", "ETCD_GRPC_GATEWAY_CERT_AUTH=true"];
   const site = await Site.create(t, { size: 1, initFlags });
   const m1 = site.members[0]!;
   const web = await site.addProxy("web", "--host-user", "app");
+  // Even a page that --cors allows gets no user.
+  await web.stop();
+  web.start({ ETCD_CORS: "*" });
+  await until(allowed, () => read(at(web)));
   const place = ["--out", web.directory, "--client-port", `${web.ports.client}`, "--data-dir", web.at("data")];
   const add = ["cluster", "add-proxy", `web=${web.address}`, ...place, "--yes", "-w", "json"];
   const listed = async () => JSON.parse(await m1.ctl("cluster", "proxies", "-w", "json")).proxies.at(-1);
@@ -106,6 +110,7 @@ test("a certificate's user works through a proxy and over JSON", async (t) => {
 
   await t.test("local JSON clients are the host user, and web pages and other proxies are not", async () => {
     await assertOnlyProgramsAreUsers(at(web));
+    assert.match((await m1.tryCtl(["doctor", "-w", "json"])).stdout, /cors-allows-all/);
     for (const name of ["host", "via", "forwarded", "x-forwarded-for"])
       assert.match(await read(at(web), { headers: { [name]: "page.test" } }), noUser);
     assert.match(await read(at(site.proxy)), noUser);

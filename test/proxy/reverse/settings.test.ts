@@ -33,7 +33,7 @@ test("--cors and --host-whitelist apply to the proxy's own URL", async (t) => {
   };
   assert.deepEqual(await send("GET", "etcd.test:2379", origin), [200, origin]);
   assert.deepEqual(await send("OPTIONS", "etcd.test", origin), [200, origin]);
-  assert.deepEqual(await send("GET", "etcd.test", "https://other.test"), [200, undefined]);
+  assert.deepEqual(await send("GET", "etcd.test", "https://other.test"), [403, undefined]);
   assert.deepEqual(await send("GET", "rebound.test", origin), [421, origin]);
   assert.doesNotMatch(proxy.log, /have no effect on a proxy/);
 });

@@ -66,7 +66,7 @@ export class SimulatedProxy {
         ...{ failureWaitMs: 5e3, refreshIntervalMs: 3e4, dialTimeoutMs: 1e3, readTimeoutMs: 0, writeTimeoutMs: 5e3 },
         ...{
           isReadonly: false,
-          access: { hosts: ["*"], corsOrigins: undefined },
+          access: { hosts: [], hostNames: [], corsOrigins: [] },
           keepalive: {},
           concurrentStreamsMax: 1e5,
         },

@@ -46,7 +46,6 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const accept = (socket: Socket) => void served.then((server) => server.emit("connection", socket));
   const onConnection = acceptWith(listen, accept);
   const listener = await orCliError(() => openListener(listen.url, { setting: "--listen, --port", onConnection }));
-  const { port } = listener;
   const { password } = listen;
   const hasPassword = password !== undefined;
   const api = new ClusterConsoleApi({
@@ -65,7 +64,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
       ),
   });
   const hostNames = flags.list("host-names").map((name) => name.toLowerCase());
-  const server = await orCliError(() => serveCluster({ api, gateway, hostNames, password, port, clock, logger }));
+  const server = await orCliError(() => serveCluster({ api, gateway, hostNames, password, clock, logger }));
   serve(server);
   // Only a generated password is printed.
   const shown = flags.text("password-file") === "" ? password : undefined;

@@ -33,8 +33,7 @@ export async function openBrowser(link: string, { stderr }: Pick<CliIo, "stderr"
   };
 }
 
-/** `from-file` is read by the console's `Sessions`. */
 function redirectPage(link: string): string {
-  const url = `${link}&from-file`.replaceAll("&", "&amp;").replaceAll('"', "&quot;");
+  const url = link.replaceAll("&", "&amp;").replaceAll('"', "&quot;");
   return `<!doctype html><meta http-equiv="refresh" content="0; url=${url}">\n`;
 }

@@ -1,14 +1,12 @@
 // The console of any cluster, as `etcdctl console` serves it: the page and, as the cluster may have none, the gateway.
 import type { Server } from "node:http";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
-import { type HttpHandler, type HttpResponse, http1Server, notFound } from "../../../wire/http/index.ts";
+import { type HttpHandler, type HttpResponse, http1Server, isKnownHost, notFound } from "../../../wire/http/index.ts";
 import {
   type ConsoleApi,
   checkRequestOrigin,
-  checkWebsocketOrigin,
   consoleHandler,
   forbidden,
-  isKnownHost,
   PageFiles,
   withSecurityHeaders,
 } from "../../index.ts";
@@ -22,7 +20,6 @@ interface ServeOptions {
   readonly hostNames: readonly string[];
   /** The password that visitors must give; undefined if none is required. */
   readonly password: string | undefined;
-  readonly port: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -31,10 +28,10 @@ const consoleRedirect: HttpResponse = { status: 307, headers: { Location: "conso
 
 /** The server receives sockets through its "connection" event. @throws {Error} without the page */
 export async function serveCluster(options: ServeOptions): Promise<Server> {
-  const { api, gateway, hostNames, password, port, clock, logger } = options;
+  const { api, gateway, hostNames, password, clock, logger } = options;
   const files = await PageFiles.readOwn();
   const console = consoleHandler({ files, api });
-  const sessions = password === undefined ? undefined : new Sessions({ password, port, clock });
+  const sessions = password === undefined ? undefined : new Sessions({ password, clock });
   const cluster = gateway.handler();
   const handle: HttpHandler = async (request) => {
     const { host, isWebsocket, path } = request;
@@ -44,20 +41,20 @@ export async function serveCluster(options: ServeOptions): Promise<Server> {
       return { ...forbidden(`the host ${JSON.stringify(host)} is unknown: add it to --host-names`), status: 421 };
     }
     if (path === "/") return consoleRedirect;
-    if (path === "/console") return console(request);
-    if (sessions?.isAuthenticated(request) === false) return sessions.logIn(request);
-    if (path.startsWith("/console/")) return console(request);
+    const login = sessions?.intercept(request);
+    if (login !== undefined) return login;
+    if (/^\/console(\/|$)/.test(path)) return console(request);
     if (!path.startsWith("/v3/")) return notFound;
     const reason = checkRequestOrigin(request);
     return reason === undefined ? withSecurityHeaders(await cluster(request)) : forbidden(reason);
   };
   const endpoints = {
     handle,
+    browsers: { corsOrigins: [], hostNames, hostSetting: "--host-names" },
     acceptsWebsocket: (request: Parameters<HttpHandler>[0]) =>
       request.path.startsWith("/v3/") &&
       isKnownHost(request.host, hostNames) &&
-      sessions?.isAuthenticated(request) !== false &&
-      checkWebsocketOrigin(request) === undefined,
+      sessions?.isAuthenticated(request) !== false,
   };
   return http1Server(endpoints, logger);
 }

@@ -6,11 +6,11 @@ import { Sessions } from "./sessions.ts";
 
 function setUp() {
   const clock = new ManualClock();
-  const sessions = new Sessions({ password: "right", port: 1, clock });
+  const sessions = new Sessions({ password: "right", clock });
   const statuses: number[] = [];
   const logIn = async (password: string) => {
     const request = { method: "GET", path: "/console/", query: new URLSearchParams({ password }) };
-    statuses.push((await sessions.logIn(request as HttpRequest)).status);
+    statuses.push((await sessions.intercept(request as HttpRequest)!).status);
   };
   return { clock, statuses, logIn };
 }

@@ -1,9 +1,10 @@
 // Access control for the console of an etcdctl with its own credentials. Sessions need its password, typed or from the
-// printed link.
+// printed link. The page keeps the session in its origin's storage, and sends it in a header. A cookie would not do,
+// because browsers send it to all ports of a host.
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { type Clock, sleep } from "../../../platform/base/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../wire/http/index.ts";
-import { type ConsoleError, pageHeaders } from "../../index.ts";
+import { type ConsoleError, consoleHeader, pageHeaders, sessionParameter } from "../../index.ts";
 
 /** Wrong passwords are rejected one at a time after this delay, to slow down guessing. */
 const wrongPauseMs = 1_000;
@@ -13,8 +14,6 @@ const formBytesMax = 4_096;
 
 interface SessionsOptions {
   readonly password: string;
-  /** The port is part of the cookie's name, because browsers send a cookie to all ports of a host. */
-  readonly port: number;
   readonly clock: Clock;
 }
 
@@ -28,44 +27,27 @@ export class Sessions {
     this.#options = options;
   }
 
-  /**
-   * A request with the password in its URL always logs in again, so that the password is removed from the address bar.
-   */
+  /** Websockets cannot have headers, so theirs is in the URL. */
   isAuthenticated({ headers, query }: HttpRequest): boolean {
-    if (query.has("password")) return false;
-    const cookies = (headers.get("cookie") ?? "").split(/;\s*/);
-    const prefix = `${this.#cookie}=`;
-    const shown = cookies.find((cookie) => cookie.startsWith(prefix));
-    return shown !== undefined && isEqual(shown.slice(prefix.length), this.#session);
+    return isEqual(query.get(sessionParameter) ?? headers.get(consoleHeader.toLowerCase()) ?? "", this.#session);
   }
 
-  /** Handles unauthenticated visitors: `/console/?password=...` and the form at `/console/`. */
-  async logIn(request: HttpRequest): Promise<HttpResponse> {
-    if (request.path !== "/console/") return unknownVisitor;
+  /** Returns the response to a login, or to a request that lacks a session. The page's files need none. */
+  intercept(request: HttpRequest): HttpResponse | Promise<HttpResponse> | undefined {
+    const { path, query } = request;
+    if (path === "/console/login" || (path === "/console/" && query.has("password"))) return this.#logIn(request);
+    const isFile = /^\/console(\/(?!api\/)|$)/.test(path);
+    return isFile || this.isAuthenticated(request) ? undefined : unknownVisitor;
+  }
+
+  async #logIn(request: HttpRequest): Promise<HttpResponse> {
     const isForm = request.method === "POST";
     const given = isForm ? await formPassword(request) : request.query.get("password");
     if (given === null) return form(401, "");
     if (this.#waiting >= waitingMax) return form(429, "Too many attempts. Try again later.");
-    return (await this.#checkInTurn(given)) ? this.#startSession(request) : form(401, "Wrong password.");
-  }
-
-  get #cookie(): string {
-    return `etcd-console-${this.#options.port}`;
-  }
-
-  #startSession({ isTls, query }: HttpRequest): HttpResponse {
-    const cookie = `${this.#cookie}=${this.#session}; Path=/; HttpOnly; SameSite=Strict`;
-    const headers = { ...pageHeaders, "Set-Cookie": isTls ? `${cookie}; Secure` : cookie };
-    if (!query.has("from-file")) {
-      return { status: 303, headers: { ...headers, Location: "./" }, body: "" };
-    }
-    // A redirect would continue the navigation from the local file, for which browsers do not send a SameSite=Strict
-    // cookie.
-    return {
-      status: 200,
-      headers: { ...headers, "Cache-Control": "no-store", "Content-Type": "text/html" },
-      body: '<!doctype html><meta http-equiv="refresh" content="0; url=./">',
-    };
+    if (!(await this.#checkInTurn(given))) return form(401, "Wrong password.");
+    const location = `./#${sessionParameter}=${this.#session}`;
+    return { status: 303, headers: { ...pageHeaders, "Cache-Control": "no-store", Location: location }, body: "" };
   }
 
   /** The right password waits for its turn too. Otherwise, any guess without a prompt reply would be known as wrong. */
@@ -114,6 +96,8 @@ function form(status: number, text: string): HttpResponse {
     headers: {
       ...pageHeaders,
       "Content-Security-Policy": policy,
+      // Without a referrer, browsers submit the form with `Origin: null`.
+      "Referrer-Policy": "same-origin",
       "Cache-Control": "no-store",
       "Content-Type": "text/html; charset=utf-8",
     },
@@ -123,7 +107,7 @@ function form(status: number, text: string): HttpResponse {
 <title>etcd console</title>
 <h1>etcd console</h1>
 <p>Open the link that <code>etcdctl console</code> has printed, or type the password in it.</p>
-<form method="post" action="./">
+<form method="post" action="login">
 <label>Password <input type="password" name="password" autocomplete="current-password" required autofocus></label>
 <button>Continue</button>
 </form>

@@ -1,6 +1,6 @@
 // Client for the server that served the page: JSON calls and websocket watches. Tracks whether the server is reachable.
 // If a call needs a login, prompts for one and retries.
-import { type ConsoleError, consoleHeader } from "../../contract.ts";
+import { type ConsoleError, consoleHeader, sessionParameter } from "../../contract.ts";
 
 /** The gRPC status codes that the page distinguishes. */
 export const code = {
@@ -36,6 +36,8 @@ interface GatewayOptions {
   /** Resolves to a token, or to undefined if the user cancels the login. */
   readonly promptForLogin: () => Promise<string | undefined>;
   readonly token?: string | undefined;
+  /** Returns the session of `etcdctl console`, if there is one. */
+  readonly findSession?: () => string | undefined;
 }
 
 export interface CallOptions {
@@ -117,6 +119,8 @@ export class Gateway {
   socket(path: string): WebSocket {
     const url = new URL(`../v3/${path}`, this.#options.page);
     url.protocol = url.protocol.replace("http", "ws");
+    const session = this.#options.findSession?.();
+    if (session !== undefined) url.searchParams.set(sessionParameter, session);
     return new WebSocket(url, this.#token === undefined ? [] : ["Bearer", this.#token]);
   }
 
@@ -142,7 +146,7 @@ export class Gateway {
   }
 
   async #sendOnce<Result>(path: string, request: object | undefined, { signal }: CallOptions): Promise<Result> {
-    const headers: Record<string, string> = { [consoleHeader]: "page" };
+    const headers: Record<string, string> = { [consoleHeader]: this.#options.findSession?.() ?? "page" };
     if (this.#token !== undefined) headers.Authorization = this.#token;
     if (request !== undefined) headers["Content-Type"] = "application/json";
     try {

@@ -95,6 +95,10 @@ const translations: Translations = {
       ? "请恢复它与其他成员的对等地址之间的网络；其机器上的 systemctl status etcd 会显示错误"
       : "请检查成员之间的网络，以及是否有半数以上的成员在运行",
   }),
+  "cors-allows-all": () => ({
+    text: "--cors 为 *：任何网页都能通过可访问它的浏览器向它发送请求",
+    remedy: "请从其设置中删除 ETCD_CORS，或只列出需要的来源",
+  }),
   "login-required": () => ({
     text: "未检查其版本、数据库大小和数据：这需要具有 root 角色的用户",
     remedy: "请使用 --user 运行 doctor，或设置 ETCDCTL_USER",

@@ -55,18 +55,18 @@ export const securitySettings = {
   cors: setting({
     flag: "cors",
     kind: textList,
-    default: "*",
+    default: "",
     group: "security",
     usedBy: "all",
-    help: "Allowed CORS origins for the HTTP API, * for all",
+    help: "Origins whose web pages may send requests, * for all; when empty, only the server's own",
   }),
   hostWhitelist: setting({
     flag: "host-whitelist",
     kind: textList,
-    default: "*",
+    default: "",
     group: "security",
     usedBy: "all",
-    help: "Allowed Host headers for requests without TLS, * for all",
+    help: "Allowed Host headers for requests without TLS, * for all; when empty, only browsers are restricted, to IP addresses, localhost and the advertised names",
   }),
   authToken: setting({
     flag: "auth-token",

@@ -53,7 +53,7 @@ async function serve(t: TestContext, ...members: (RequestListener | "closed")[])
     listConditions: () => [],
     isReadonly: false,
     onResponse() {},
-    access: { hosts: ["*"], corsOrigins: undefined },
+    access: { hosts: [], hostNames: [], corsOrigins: [] },
     metrics: async () => "",
     forwarder: new HttpForwarder({
       pool,

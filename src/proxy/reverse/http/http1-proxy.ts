@@ -122,7 +122,7 @@ export class Http1Proxy extends Server {
     const memory = reserveUntilClosed(client, client);
     const onGone = (listener: () => void): void => void client.once("close", listener);
     const upgrade = await this.#proxy.upgrade({ ...this.#request(incoming, memory), onGone });
-    if ("status" in upgrade) return endWith(client, upgrade.status);
+    if ("status" in upgrade) return endWith(client, upgrade);
     const { response, tunnel: member } = upgrade;
     client.write(headText(response));
     (member ?? response).on("error", () => client.destroy());
@@ -150,9 +150,11 @@ function reserveUntilClosed(socket: Duplex, user: Duplex | ServerResponse): Rese
   return memory;
 }
 
-function endWith(client: Duplex, status: number): void {
+function endWith(client: Duplex, { status, body }: HttpResponse): void {
+  const text = typeof body === "string" ? body : "";
+  const fields = `Content-Type: text/plain; charset=utf-8\r\nContent-Length: ${Buffer.byteLength(text)}\r\n`;
   // Input is read and dropped, or the client's end of the connection would never be noticed.
-  client.resume().end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`);
+  client.resume().end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${fields}Connection: close\r\n\r\n${text}`);
 }
 
 function headText({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {

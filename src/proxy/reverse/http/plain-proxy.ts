@@ -6,11 +6,14 @@ import { isLoopback, stripPort } from "../../../platform/address/index.ts";
 import { EtcdError, errorMessage, etcdErrors, type Reservation, type Turns } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
+  browserCheckedField,
+  browserRejection,
   chooseTurnWeight,
   corsHeaders,
   type HttpResponse,
   hostRejection,
   intermediaryField,
+  isFromBrowser,
   localClientMark,
   preflightResponse,
   type RequestTarget,
@@ -44,17 +47,12 @@ interface PlainRequest {
   onGone(listener: () => void): void;
 }
 
-export interface ProxyAccess extends Pick<AccessRules, "hosts"> {
-  /** The allowed CORS origins. If this is undefined, the members' CORS settings apply. */
-  readonly corsOrigins: readonly string[] | undefined;
-}
-
 interface PlainProxyOptions extends OwnSource {
   readonly forwarder: HttpForwarder;
   readonly headers: HeaderForwarder;
   readonly turns: Turns;
   readonly isReadonly: boolean;
-  readonly access: ProxyAccess;
+  readonly access: AccessRules;
   /** See `ProxyOptions`. */
   readonly advertisedUrls: readonly string[];
   onResponse(method: string, status: number): void;
@@ -122,13 +120,11 @@ export class PlainProxy {
         kind: classifyRequest(method, request.target, false),
       });
       const fields = passedFields(pairHeaders(response.rawHeaders));
-      const cors = this.#cors(request);
-      if (cors !== undefined) {
-        for (const name of fields.keys()) {
-          if (name.startsWith("access-control-")) fields.delete(name);
-        }
-        for (const [name, value] of Object.entries(cors)) fields.set(name.toLowerCase(), [value]);
+      // The proxy's own settings decide which pages may use it.
+      for (const name of fields.keys()) {
+        if (name.startsWith("access-control-")) fields.delete(name);
       }
+      for (const [name, value] of Object.entries(this.#cors(request))) fields.set(name.toLowerCase(), [value]);
       if (!this.#advertises(request) || response.statusCode !== 200 || fields.has("content-encoding"))
         return { kind: "forwarded", response, fields };
       fields.delete("content-length");
@@ -154,22 +150,20 @@ export class PlainProxy {
     return response;
   }
 
-  /** Returns the proxy's CORS headers, or undefined if the member's headers are to be forwarded. */
-  #cors({ fields }: Pick<PlainRequest, "fields">): Record<string, string> | undefined {
-    const { corsOrigins } = this.#options.access;
-    if (corsOrigins === undefined) return undefined;
-    const origin = fields.find(([name]) => name.toLowerCase() === "origin")?.[1];
-    return corsHeaders({ corsOrigins }, origin);
+  #cors({ fields }: Pick<PlainRequest, "fields">): Record<string, string> {
+    return corsHeaders(this.#options.access, indexFields(fields).get("origin"));
   }
 
   #rejection(request: PlainRequest, { isWebsocket }: { readonly isWebsocket: boolean }): HttpResponse | undefined {
     const { headers, isReadonly, access } = this.#options;
-    const { method, target, fields } = request;
+    const { method, target } = request;
+    const fields = indexFields(request.fields);
+    const foreign = browserRejection(access, { ...request, headers: fields });
+    if (foreign !== undefined) return textResponse(foreign.status, `${foreign.message}\n`);
     const rejection = hostRejection(access, request);
     if (rejection !== undefined) return rejection;
-    if (access.corsOrigins !== undefined && method === "OPTIONS") return preflightResponse;
-    const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
-    if (headers.isLoop(via)) return textResponse(508, `${loopText}\n`);
+    if (method === "OPTIONS") return preflightResponse;
+    if (headers.isLoop(fields.get(viaField))) return textResponse(508, `${loopText}\n`);
     // etcd's v2 proxy also rejects a write with status 501 and no body.
     if (isReadonly && !["read", "watch"].includes(classifyRequest(method, target, isWebsocket).kind)) {
       return { status: 501, headers: {}, body: "" };
@@ -179,12 +173,18 @@ export class PlainProxy {
 
   #headers({ fields, host, address }: PlainRequest): OutgoingHttpHeaders {
     const { headers } = this.#options;
-    const get = (wanted: string) => fields.find(([name]) => name.toLowerCase() === wanted)?.[1];
-    const passed = requestFields(fields, { via: headers.via(get(viaField)), address, host });
+    const sent = indexFields(fields);
+    const passed = requestFields(fields, { via: headers.via(sent.get(viaField)), address, host });
+    if (isFromBrowser(sent)) passed[browserCheckedField] = "1";
     // Any other name may be that of a web page, whose DNS record now points here.
-    const isLocal = headers.isLocalClient({ get }) && isLoopback(stripPort(host));
+    const isLocal = headers.isLocalClient(sent) && isLoopback(stripPort(host));
     return isLocal ? { ...passed, [intermediaryField]: localClientMark } : passed;
   }
+}
+
+/** Looks up the first field of a lower-case name. */
+function indexFields(fields: PlainRequest["fields"]): { get(name: string): string | undefined } {
+  return { get: (wanted) => fields.find(([name]) => name.toLowerCase() === wanted)?.[1] };
 }
 
 function toErrorResponse(error: unknown): HttpResponse {

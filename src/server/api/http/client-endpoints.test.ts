@@ -6,7 +6,7 @@ import type { HttpRequest } from "../../../wire/http/index.ts";
 import { clientEndpoints, type EndpointSource } from "./client-endpoints.ts";
 import type { HealthSource } from "./health.ts";
 
-const openRules = { corsOrigins: ["*"], hosts: ["*"] };
+const openRules = { hostNames: [], corsOrigins: ["*"], hosts: ["*"] };
 
 function source(health: Partial<HealthSource> = {}): EndpointSource {
   return {
@@ -117,14 +117,14 @@ test("other methods and paths are rejected", async () => {
 });
 
 test("a host that is not listed is rejected on plain HTTP only", async () => {
-  const handler = clientEndpoints(source(), { corsOrigins: ["*"], hosts: ["etcd.example"] }).handle;
+  const handler = clientEndpoints(source(), { hostNames: [], corsOrigins: ["*"], hosts: ["etcd.example"] }).handle;
   assert.equal((await handler(get("/version"))).status, 421);
   assert.equal((await handler(get("/version", { isTls: true }))).status, 200);
   assert.equal((await handler(get("/version", { host: "etcd.example:2379" }))).status, 200);
 });
 
 test("a listed origin is echoed, another one gets no header", async () => {
-  const rules = { corsOrigins: ["https://a.example"], hosts: ["*"] };
+  const rules = { hostNames: [], corsOrigins: ["https://a.example"], hosts: ["*"] };
   const send = (origin: string) =>
     clientEndpoints(source(), rules).handle(get("/version", { headers: new Map([["origin", origin]]) }));
   const header = "Access-Control-Allow-Origin";

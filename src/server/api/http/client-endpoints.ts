@@ -8,6 +8,7 @@ import {
 } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
+  type BrowserRules,
   clusterReportPath,
   type HttpEndpoints,
   type HttpHandler,
@@ -70,6 +71,7 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   };
   const open = withAccessRules(rules, (request) => routed(rewriteLegacyPath(request)));
   return {
+    browsers: rules,
     handle(received) {
       const request = dropProxyIdentity(received);
       // The console serves only its own page, so --cors does not apply.
@@ -140,11 +142,9 @@ function redirect({ method, query }: HttpRequest, path: string): HttpResponse {
   return redirectResponse(307, { method, target });
 }
 
-/**
- * The endpoints of `--listen-metrics-urls`: metrics and health, without access rules, as only operators can reach them.
- */
-export function metricsEndpoints(source: MonitoringSource): HttpEndpoints {
-  return { handle: route(monitoringRoutes(source)), acceptsWebsocket: () => false };
+/** The endpoints of `--listen-metrics-urls`: metrics and health. Programs may use any `Host` here. */
+export function metricsEndpoints(source: MonitoringSource, browsers: BrowserRules): HttpEndpoints {
+  return { browsers, handle: route(monitoringRoutes(source)), acceptsWebsocket: () => false };
 }
 
 type MonitoringSource = Pick<EndpointSource, "health" | "metrics">;

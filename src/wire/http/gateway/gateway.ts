@@ -13,7 +13,7 @@ import {
 import type { HeaderField } from "../../http2/index.ts";
 import { JsonError } from "../../json/index.ts";
 import type { MethodDescriptor } from "../../protobuf/index.ts";
-import { browserFields } from "../access-rules.ts";
+import { browserFields } from "../browser-rules.ts";
 import {
   type HttpHandler,
   type HttpRequest,
