@@ -69,6 +69,41 @@ const peerCertificate: Rule = (resolved) => {
   );
 };
 
+/**
+ * Without a CA file, upstream accepts the certificates of all public CAs, which anyone can get. With a self-signed
+ * certificate, it requests none. Public CAs are safe only together with a list of allowed names.
+ */
+const trustedCa: Rule = (resolved) => {
+  const { settings } = resolved;
+  const sides = [
+    {
+      name: "clientCertAuth",
+      prefix: "",
+      urls: [...settings.listenClientUrls, ...settings.listenClientHttpUrls, ...settings.listenMetricsUrls],
+      isSelfSigned: settings.autoTls && settings.certFile === "" && settings.trustedCaFile === "",
+      isRestricted: settings.trustedCaFile !== "" || settings.clientCertAllowedHostname.length > 0,
+    },
+    {
+      name: "peerClientCertAuth",
+      prefix: "peer-",
+      urls: settings.listenPeerUrls,
+      // Such peers ignore a CA file.
+      isSelfSigned: settings.peerAutoTls && settings.peerCertFile === "",
+      isRestricted:
+        settings.peerTrustedCaFile !== "" ||
+        settings.peerCertAllowedHostname.length + settings.peerCertAllowedCn.length > 0,
+    },
+  ] as const;
+  return sides.flatMap(({ name, prefix, urls, isSelfSigned, isRestricted }) => {
+    if (!settings[name] || !urls.some(isTls) || (isRestricted && !isSelfSigned)) return [];
+    const reason = isSelfSigned
+      ? `with --${prefix}auto-tls, anyone could connect without a certificate`
+      : `without --${prefix}trusted-ca-file, anyone could connect with a certificate of a public CA`;
+    const allowed = `false, or true together with ${prefix}cert-file and ${prefix}trusted-ca-file`;
+    return [ruleViolation(resolved, [name], { reason, allowed })];
+  });
+};
+
 /** Certificates are checked either by CN or by SAN. */
 const allowedNames: Rule = (resolved) => {
   const { peerCertAllowedCn: cns, peerCertAllowedHostname: hostnames } = resolved.settings;
@@ -116,6 +151,7 @@ export const tlsRules: readonly Rule[] = [
   keyWithCertificate,
   clientCertificate,
   peerCertificate,
+  trustedCa,
   allowedNames,
   versions,
   selfSignedValidity,

@@ -209,3 +209,21 @@ test("the limits themselves are allowed", async () => {
   await runIn({ argv: ["--tls-min-version=TLS1.2", "--tls-max-version=TLS1.2"] });
   await runIn({ argv: ["--auth-token="] });
 });
+
+for (const [side, listen] of [
+  ["", "--listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://a:1"],
+  ["peer-", "--listen-peer-urls=https://127.0.0.1:1"],
+]) {
+  test(`--${side}client-cert-auth does not start if anyone could connect`, async () => {
+    const given = (flags: string) => ({ argv: `--${side}client-cert-auth ${flags}`.split(" ") });
+    const files = `${listen} --${side}cert-file=c --${side}key-file=k`;
+    assert.match((await rejectionIn(given(files))).message, /certificate of a public CA/);
+    assert.match((await rejectionIn(given(`${listen} --${side}auto-tls`))).message, /without a certificate/);
+    await runIn(given(`${files} --${side}trusted-ca-file=ca`));
+    await runIn(given(`${files} --${side || "client-"}cert-allowed-hostname=a`));
+    await runIn(given("--name=without-tls"));
+    const both = given(`${listen} --${side}auto-tls --${side}trusted-ca-file=ca`);
+    if (side === "") await runIn(both);
+    else assert.match((await rejectionIn(both)).message, /without a certificate/);
+  });
+}
