@@ -39,6 +39,7 @@ export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<T
   const context = await readContext(options);
   const { call, isEnabled, users } = context;
   checkFile(file, context);
+  if (isEnabled) await rejectUnlistedPasswords(file, context);
   const { steps, ownSteps } = await planChanges(file, context);
   if (users.includes(rescueUser)) steps.unshift(deleteStep(call, rescueUser));
   if (!isEnabled) {
@@ -48,7 +49,24 @@ export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<T
     steps.push(...(await planEnding(context, { file, ownSteps })));
   }
   const title = steps.length > 0 ? "Change users and roles" : "authentication is enabled, with these users and roles";
-  return { title, notes: [], steps };
+  // Passwords cannot be checked until authentication is enabled.
+  return { title, notes: [], steps, ...(!isEnabled && { verify: () => rejectUnlistedPasswords(file, context) }) };
+}
+
+/**
+ * A password that was removed from the file would stay valid. The API removes one only together with its user, which
+ * would cut off the user's clients, so that is left to the operator. @throws {AdminError}
+ */
+async function rejectUnlistedPasswords(file: AuthFile, { call, users }: Context): Promise<void> {
+  const names: string[] = [];
+  for (const [name, user] of file.users) {
+    if (user === "absent" || user.password !== undefined || user.keepsPassword || !users.includes(name)) continue;
+    if (await hasAnyPassword(call, name)) names.push(name);
+  }
+  if (names.length === 0) return;
+  const advice = "list it, set keepPassword: true, or delete the user first";
+  const forRoot = names.includes("root") ? " (root only while authentication is disabled)" : "";
+  throw invalidArgument(`a password that the file does not list is valid for ${names.join(", ")}: ${advice}${forRoot}`);
 }
 
 async function readContext(options: ApplyOptions): Promise<Context> {
@@ -110,7 +128,7 @@ async function planEnding(
     return [...ownSteps, compareStep(file, context, login), loginStep(context, login)];
   // After its own steps, the command can read nothing.
   const others = new Map([...file.users].filter(([name]) => name !== ownUser));
-  if (await hasRootPassword(call)) return [compareStep({ ...file, users: others }, context), ...ownSteps];
+  if (await hasAnyPassword(call, "root")) return [compareStep({ ...file, users: others }, context), ...ownSteps];
   throw invalidArgument(`${ownUser} would be no administrator: run this as another one, or list one with a password`);
 }
 
@@ -133,7 +151,7 @@ function planEnabling(context: Context, login: Login | undefined): Step[] {
   };
   const check = step("check that an administrator can log in", async () => {
     // A script may have set root's password itself. If the command was given that password, it must be the right one.
-    if (ownUser === "root" || !(await hasRootPassword(call))) await callAsAdmin(callAs());
+    if (ownUser === "root" || !(await hasAnyPassword(call, "root"))) await callAsAdmin(callAs());
   });
   return [{ ...add, undo }, enable, check, deleteStep(rescue, user)];
 }
@@ -230,8 +248,8 @@ async function hasPassword({ call }: Context, login: Login): Promise<boolean> {
 }
 
 /** Only the error of a failed login tells whether a user has a password. */
-async function hasRootPassword(call: Call): Promise<boolean> {
-  return (await tryPassword(call, { user: "root", password: randomUUID() })) !== "has none";
+async function hasAnyPassword(call: Call, user: string): Promise<boolean> {
+  return (await tryPassword(call, { user, password: randomUUID() })) !== "has none";
 }
 
 /** Works only while authentication is enabled. */

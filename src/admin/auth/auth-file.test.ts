@@ -20,6 +20,8 @@ test("an error names the place and never the password", () => {
     ["users: {ann: {password: !hunter2 x}}", /invalid YAML/],
     ["users: {ann: {password:hunter2}}", /users.ann may have only/],
     ["users: {ann: hunter2}", /users.ann must be a mapping/],
+    ["users: {ann: {keepPassword: hunter2}}", /keepPassword must be true or false/],
+    ["users: {ann: {keepPassword: true, password: hunter2}}", /has both/],
     ["users: {ann: {password: 007}}", /users.ann.password must be a string/],
     [`users: {ann: {password: ${"hunter2".repeat(11)}}}`, /1 to 72 bytes/],
     ["users: {root: absent}", /cannot be absent/],

@@ -16,8 +16,10 @@ import { authpb } from "../../wire/protobuf/index.ts";
 import { invalidArgument } from "../error.ts";
 
 export interface WantedUser {
-  /** Without a password, a new user can log in only by certificate, and an existing user keeps its password. */
+  /** Without a password, the user can log in only by certificate. */
   readonly password: string | undefined;
+  /** The user may have a password that the file does not list. */
+  readonly keepsPassword: boolean;
   readonly roles: readonly string[];
 }
 
@@ -88,13 +90,16 @@ function readPermission(value: unknown, where: string): authpb.Permission {
 }
 
 function readUser(value: unknown, where: string): WantedUser {
-  const fields = readFields(value, { where, known: ["password", "roles"] });
+  const fields = readFields(value, { where, known: ["password", "keepPassword", "roles"] });
   const password = fields.has("password") ? readText(fields.get("password"), `${where}.password`) : undefined;
   if (password === "" || Buffer.byteLength(password ?? "") > passwordBytesMax) {
     throw invalidArgument(`${where}.password must have 1 to ${passwordBytesMax} bytes`);
   }
+  const keepsPassword = fields.get("keepPassword") ?? false;
+  if (typeof keepsPassword !== "boolean") throw invalidArgument(`${where}.keepPassword must be true or false`);
+  if (keepsPassword && password !== undefined) throw invalidArgument(`${where} has both password and keepPassword`);
   const roles = readList(fields.get("roles"), `${where}.roles`).map((role) => readText(role, `a role of ${where}`));
-  return { password, roles: [...new Set(roles)] };
+  return { password, keepsPassword, roles: [...new Set(roles)] };
 }
 
 function readFields(

@@ -48,12 +48,12 @@ test("auth apply leaves an administrator who can log in", async (t) => {
 
   await t.test("the caller may change its password, and resign if root has one", async () => {
     await apply("ann: { password: three, roles: [root] }", "ann:two");
-    await apply("ann: {}", "ann:three");
+    await apply("ann: { keepPassword: true }", "ann:three");
     await assert.rejects(ctl("user list --user ann:three"), /permission denied/);
   });
 
   await t.test("the caller may change its password and resign at once", async () => {
-    await apply("ann: { roles: [root] }", "root:one");
+    await apply("ann: { keepPassword: true, roles: [root] }", "root:one");
     await apply("root: { password: one }, ann: { password: four }", "ann:three");
     await assert.rejects(ctl("user list --user ann:four"), /permission denied/);
   });
@@ -61,15 +61,27 @@ test("auth apply leaves an administrator who can log in", async (t) => {
   await t.test("root's password may have been set separately", async () => {
     await ctl("auth disable --user root:one");
     await assert.rejects(apply("root: {}", "root:guess"), /Rolled back/);
-    await apply("root: {}");
+    await apply("root: { keepPassword: true }");
     await assert.rejects(ctl("user list"), /user name is empty/);
   });
 
   await t.test("the temporary administrator does not stay, even after an interruption", async () => {
     await ctl("auth disable --user root:one");
     await ctl("user add auth-apply-rescue:lost");
-    await apply("root: {}", "root:one");
+    await apply("root: { keepPassword: true }", "root:one");
     assert.equal(await ctl("user list --user root:one"), "ann\nroot\n");
+  });
+
+  await t.test("a password that is removed from the file does not stay valid unnoticed", async () => {
+    const [users, unlisted] = ["root: { password: one }, ann: { roles: [root] }", /does not list is valid for ann:/];
+    await assert.rejects(apply(users, "root:one"), unlisted);
+    await assert.rejects(ctl("user list --user ann:four"), /permission denied/);
+    await ctl("auth disable --user root:one");
+    await assert.rejects(apply(users), unlisted);
+    await ctl("user delete ann --user root:one");
+    await apply(users, "root:one");
+    assert.match(await apply(users, "root:one"), /^Nothing to do/);
+    await assert.rejects(ctl("user list --user ann:four"), /authentication failed/);
   });
 });
 

@@ -35,7 +35,7 @@ const keptAccess = [
   "roles: { a: [{ access: read, key: /app/ }, { access: read, prefix: /app/ }], b: [] }",
   "roles: { a: [{ access: write, prefix: /app/ }], b: [{ access: read, prefix: /app/ }] }",
   "roles: { a: [{ access: read, prefix: / }], b: [{ access: write, prefix: /app/ }] }",
-].map((roles) => `${roles}\nusers: { keeper: { roles: [a, b] } }`);
+].map((roles) => `${roles}\nusers: { keeper: { keepPassword: true, roles: [a, b] } }`);
 
 export class AccessRun {
   readonly world: World;

@@ -106,6 +106,8 @@
     - name: Set the users and roles
       etcdctl:
         argv: [auth, apply, "-"]
-        input: "{{ {'roles': etcd_roles, 'users': {'root': {}} | combine(etcd_users)} | to_json | b64encode }}"
+        input: >-
+          {{ {'roles': etcd_roles, 'users': {'root': {'keepPassword': true}} | combine(etcd_users)}
+          | to_json | b64encode }}
       register: etcd_auth
       when: etcd_users | length > 0 and etcd_has_admin
