@@ -1,8 +1,10 @@
 import { type Clock, EtcdError, isExactText, type Logger, sleep } from "../../platform/base/index.ts";
+import type { Identity } from "../../store/auth/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 
 const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
+const { AuthUserChangePasswordRequest, AuthUserDeleteRequest } = etcdserverpb;
 
 /** Set by the container. A member that is given this password enables authentication before it serves clients. */
 export const rootPasswordVariable = "APPLIANCE_CONTAINER_ROOT_PASSWORD";
@@ -20,24 +22,18 @@ interface Deps {
   isStopping(): boolean;
 }
 
-/**
- * Enables authentication, and creates the user root with this password if it is missing. Other members may do the same
- * concurrently.
- */
+/** Unless authentication is enabled, gives root this password and enables it. Other members may do the same. */
 export async function requireLogins(
   { users }: Pick<Member, "users">,
   password: string,
   { clock, logger, isStopping }: Deps,
 ): Promise<void> {
   const nobody = users.identify({ token: undefined, commonName: () => undefined });
-  const root = { name: "root", password };
   while (!users.isAuthEnabled && !isStopping()) {
     try {
       if ((await users.status(nobody)).isEnabled) return;
       if (!isExactText(password)) throw new InvalidPasswordError();
-      await users.add(AuthUserAddRequest.create(root), nobody).catch((error: unknown) => {
-        if (!(error instanceof EtcdError && error.kind === "UserAlreadyExist")) throw error;
-      });
+      await setRootPassword(users, password, nobody);
       const authUserGrantRole = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });
       await users.change({ authUserGrantRole }, nobody);
       await users.change({ authEnable: AuthEnableRequest.create() }, nobody);
@@ -49,5 +45,27 @@ export async function requireLogins(
       logger.warn("cannot enable authentication yet", { error: String(error) });
       await sleep(clock, pauseMs);
     }
+  }
+}
+
+/** Data from a snapshot, or from before `auth disable`, can have the user with another password or without one. */
+async function setRootPassword(users: Member["users"], password: string, caller: Identity): Promise<void> {
+  const root = { name: "root", password };
+  const add = (): Promise<void> => users.add(AuthUserAddRequest.create(root), caller);
+  if (await succeeds(add(), "UserAlreadyExist")) return;
+  if (await succeeds(users.changePassword(AuthUserChangePasswordRequest.create(root), caller), "PasswordNotAllowed"))
+    return;
+  await users.change({ authUserDelete: AuthUserDeleteRequest.create({ name: root.name }) }, caller);
+  await add();
+}
+
+/** @returns false for the expected error, and throws any other */
+async function succeeds(change: Promise<void>, expected: EtcdError["kind"]): Promise<boolean> {
+  try {
+    await change;
+    return true;
+  } catch (error) {
+    if (error instanceof EtcdError && error.kind === expected) return false;
+    throw error;
   }
 }
