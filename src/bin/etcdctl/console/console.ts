@@ -129,7 +129,7 @@ async function readListener(flags: FlagValues, { clientOptions }: CommandConfig)
   const isLocal = isLoopback(urlHost(url));
   if (!isLocal && !isSecure && passwordFile === "") {
     throw badArguments(
-      `${listen} (--listen) is reachable from other machines; this requires TLS (--cert-file, --key-file) or a password (--password-file)`,
+      `${listen} (--listen) is reachable from other machines; this requires TLS (--cert-file, --key-file) or, behind a reverse proxy that adds TLS, a password (--password-file)`,
     );
   }
   const { credentials, tls } = clientOptions;
