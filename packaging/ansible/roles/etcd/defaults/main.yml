@@ -22,11 +22,11 @@ etcd_roles: {}
 etcd_backup_enabled: true
 etcd_backup_settings: {}
 
-# Members and proxies outside the inventory are removed and revoked, except for those with these names.
+# Members and proxies that the role leaves alone, although they are not in the inventory.
 etcd_unmanaged: []
 
-# If this is a list, a running member or proxy is removed only if the list names it.
-etcd_removable: null
+# Running members and proxies to remove and revoke once they are not in the inventory. Any other one stops the run.
+etcd_removable: []
 
 # The user that programs on a proxy's host act as, without a password. "" is no user, and null changes nothing.
 etcd_host_user: null

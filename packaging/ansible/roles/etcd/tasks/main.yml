@@ -4,7 +4,7 @@
     that:
       - ('etcd_members' in group_names) != ('etcd_proxies' in group_names)
       - etcd_tls_move in ['none', 'start', 'finish']
-      - etcd_removable is not string
+      - etcd_removable is sequence and etcd_removable is not string
     fail_msg: >-
       A host must be in exactly one of the groups etcd_members and etcd_proxies.
       etcd_tls_move must be none, start or finish, and etcd_removable a list.

@@ -39,13 +39,13 @@
       or etcd_users.root | default({}) | length > 0 or etcd_etcdctl_environment | length > 0) }}
   block:
     # A dead member would block all other changes. A reinstalled host has left one behind under its own name.
-    - name: Remove dead members and proxies whose hosts are gone or reinstalled
+    - name: Remove dead members whose hosts are gone, and whatever reinstalled hosts have left
       etcdctl:
         argv: "{{ ['cluster', 'remove', '--dead-only'] + item }}"
       # Members that have just started do not know yet which proxies are running.
       loop: >-
         {{ [etcd_survey.blank | difference([etcd_name]),
-        ['--all-except'] + etcd_names + (etcd_keeps if etcd_removable is none else ['--keep-proxies'])] | select }}
+        ['--all-except'] + etcd_names + ['--keep-proxies']] | select }}
       register: etcd_dead
       when: etcd_survey.knows_names
 
@@ -90,7 +90,7 @@
           Put them back, or name them in etcd_removable or etcd_unmanaged.
       vars:
         etcd_protected: "{{ etcd_surplus.running | difference(etcd_removable) }}"
-      when: etcd_surplus is changed and etcd_removable is not none and etcd_protected | length > 0
+      when: etcd_surplus is changed and etcd_protected | length > 0
 
     - name: Remove them # noqa: no-handler
       etcdctl:
