@@ -1,7 +1,7 @@
 // The commands as configuration management runs them: as a dry run, for real, and once more. The cluster has TLS, users
 // and a proxy. test/appliance/ansible covers what needs systemd.
 import assert from "node:assert/strict";
-import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { applianceVersion } from "../../src/platform/base/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
@@ -119,11 +119,13 @@ test("commands converge, and report whether they have changed anything", async (
   await t.test("a member is added without a waiting command, and gets the settings of the cluster", async () => {
     appendFileSync(m1.at("etcd.conf"), "ETCD_MAX_TXN_OPS=200\nETCD_LOG_LEVEL=error\n");
     const grow = ["cluster", "grow", `m4=${m4.address}`, "--out", m4.at("new"), ...m4.portFlags, "--yes"];
-    const init = ["init", "--from", m4.at("new/m4.join"), "--data-dir", m4.at("data"), "--yes"];
+    const init = ["init", "--from", m4.at("m4.join"), "--data-dir", m4.at("data"), "--yes"];
     await converge(m1, ...grow, "--no-wait");
+    copyFileSync(m4.at("new/m4.join"), m4.at("m4.join"));
     await m4.ctl(...init, "ETCD_LOG_LEVEL=");
     m4.start();
     assert.deepEqual((await json(m1, ...grow)).added, ["m4"]);
+    assert.deepEqual(readdirSync(m4.at("new")), [], "the join file has keys, and is deleted");
     await assertUnchanged(m1, ...grow);
     await assertUnchanged(m4, ...init);
     const settings = readFileSync(m4.at("etcd.conf"), "utf8");

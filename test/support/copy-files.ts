@@ -5,7 +5,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-const copyLine = /^ {2}tar -cC (\S+)\/([^/ ]+) (.+) \| ssh root@\S+ tar -xC \S+$/gm;
+const copyLine = /^ {2}tar -cC (\S+)\/([^/ ]+) (.+) \| ssh root@\S+ tar -xC \S+ && rm -r .+$/gm;
 
 interface Machine {
   readonly name: string;

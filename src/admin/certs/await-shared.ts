@@ -2,21 +2,23 @@
 // outlives this machine and the next command may run on another one.
 
 import type { Settings } from "../../platform/config/index.ts";
+import { AdminError } from "../error.ts";
 import { findKnownMembers } from "../observe/known-members.ts";
 import { getPeerTls, queryPeer } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
-import type { Reporter } from "../reporter.ts";
 import type { Ca } from "./ca.ts";
 import { digestCaState } from "./ca-state.ts";
 
 const timeoutMs = 10_000;
 
-/** The caller must not hold the CA's lock. Members that are down are not awaited, and get the change later. */
-export async function awaitShared(ca: Ca, settings: Settings, reporter: Reporter): Promise<void> {
+/**
+ * The caller must not hold the CA's lock. Members that are down are not awaited, and get the change later.
+ * @throws {AdminError} if a running member lacks the change
+ */
+export async function awaitShared(ca: Ca, settings: Settings): Promise<void> {
   const { members, source } = await findKnownMembers(settings);
   if (source.kind !== "member" || !source.isLocal) {
-    reporter.warn(`${settings.name} is not running: the other members get this change when it starts`);
-    return;
+    throw new AdminError(`${settings.name} is not running: the other members get this change when it starts`);
   }
   const others = members.filter(({ name }) => name !== settings.name);
   const poll = async () => {
@@ -31,7 +33,5 @@ export async function awaitShared(ca: Ca, settings: Settings, reporter: Reporter
     if (late.length === 0) return true;
     throw new Error(`${late.map(({ name }) => name).join(", ")} has another copy; see journalctl -u etcd`);
   };
-  await pollUntil({ what: "the other members to get the CA", timeoutMs, poll }).catch(({ message }: Error) => {
-    reporter.warn(message);
-  });
+  await pollUntil({ what: "the other members to get the CA", timeoutMs, poll });
 }

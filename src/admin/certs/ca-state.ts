@@ -32,6 +32,10 @@ export interface Issued {
   readonly sequence?: number;
   /** See machine-id.ts. Only a shared CA sets it. */
   readonly machineId?: string;
+  /** For a client of a shared CA, the ID of the machine that has written its key. Releases up to 1.4 omit it. */
+  readonly issuedOn?: string;
+  /** Whether a client's certificate renews the one that `findInitMachine` describes. Releases up to 1.4 omit it. */
+  readonly isFromInit?: boolean;
   /** The last rotation step that the holder confirmed with this certificate. Only self-renewing holders confirm. */
   readonly confirmedStep?: number;
 }

@@ -16,6 +16,7 @@ import {
   mergeCaStates,
   sortByExpiry,
 } from "./ca-state.ts";
+import { findInitMachine } from "./left-behind.ts";
 import { backdatedMs, createSigner, dayMs, generateKey, type Holder, sign, withNewList } from "./signing.ts";
 
 /** Progress of a CA rotation. */
@@ -248,25 +249,26 @@ export class Ca {
   }
 
   /** A certificate valid for a few minutes, to test whether members trust the newest CA. It is not recorded. */
-  async issueProbe(name: string): Promise<KeyPair & { readonly caCertificate: string }> {
+  async issueProbe(name: string, machineId?: string): Promise<KeyPair & { readonly caCertificate: string }> {
     const signer = this.#state.next ?? this.#state.signing;
     const { publicKey, pem } = generateKey();
-    const holder = { name, kind: "client", hosts: [] } as const;
+    const holder = { name, kind: "client", hosts: [], ...(machineId !== undefined && { machineId }) } as const;
     const certificate = await sign(signer, { holder, publicKey, lifetimeMs: probeMs, now: this.#now });
     return { certificate: certificate.toString(), key: pem, caCertificate: signer.certificate };
   }
 
   /**
    * Revokes a machine by its ID, whether or not any of its certificates is known. A name stands for the certificates
-   * that have this name and no machine ID.
+   * that have this name and no machine ID. The certificate for root that `init` has left on the machine goes with it.
    */
   async revoke(id: string): Promise<void> {
     const revokedAt = this.#now.toISOString();
     const { revokedMachines } = this.#state;
+    const isRevoked = (one: Issued): boolean => findOwnerId(one) === id || findInitMachine(this.#state, one) === id;
     await this.#save({
       ...this.#state,
       expired: [],
-      issued: listRecords(this.#state).map((one) => (findOwnerId(one) === id ? { revokedAt, ...one } : one)),
+      issued: listRecords(this.#state).map((one) => (isRevoked(one) ? { revokedAt, ...one } : one)),
       ...(isMachineId(id) && { revokedMachines: { [id]: revokedAt, ...revokedMachines } }),
     });
   }
@@ -301,7 +303,7 @@ export class Ca {
     await this.#save({ ...rest, past: [former!, ...past], step: this.step + 1 });
   }
 
-  #describe(certificate: X509Certificate, { name, kind, hosts, machineId }: Holder): Issued {
+  #describe(certificate: X509Certificate, { name, kind, hosts, machineId, issuedOn, isFromInit }: Holder): Issued {
     return {
       name,
       kind,
@@ -312,6 +314,8 @@ export class Ca {
       to: certificate.validToDate.toISOString(),
       sequence: Math.max(this.#state.issued[0]?.sequence ?? 0, this.#state.expired?.[0]?.sequence ?? 0) + 1,
       ...(machineId !== undefined && { machineId }),
+      ...(issuedOn !== undefined && { issuedOn }),
+      ...(isFromInit !== undefined && { isFromInit }),
     };
   }
 

@@ -6,6 +6,7 @@
 //   <ca-dir>/clients/alice/    to be copied to alice
 
 import { dirname, join } from "node:path";
+import { shellQuote } from "../../platform/base/index.ts";
 import type { Ca } from "./ca.ts";
 import type { HolderKind, KeyPair } from "./ca-state.ts";
 import { FileWriter } from "./file-writer.ts";
@@ -20,6 +21,7 @@ import {
   writeTrust,
 } from "./holder-files.ts";
 import { certificateDirectory, type HostSettings } from "./host-settings.ts";
+import { loadMachineId } from "./machine-id.ts";
 import type { CertPaths } from "./paths.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
@@ -59,6 +61,11 @@ export class Distributor {
 
   isLocal({ name, kind }: Named): boolean {
     return kind === "member" && name === this.#host?.name;
+  }
+
+  /** Undefined unless this machine's member has a certificate of a shared CA. */
+  async loadOwnMachineId(): Promise<string | undefined> {
+    return this.#host && loadMachineId(this.#host.files.pairs[0]!.cert);
   }
 
   filesOf(holder: Named): HolderFiles {
@@ -106,11 +113,13 @@ export class Distributor {
     });
   }
 
-  /** Returns the command that copies files to the holder. It uses tar, which preserves owners and modes. */
+  /** Returns the command that moves files to the holder, so that no key stays here. Tar preserves owners and modes. */
   copyCommand(holder: Recipient, names: readonly string[]): string {
     const target = dirname(certificateDirectory(this.#paths.settingsFile));
     const host = holder.hosts[0] ?? holder.name;
-    return `tar -cC ${this.directoryOf(holder)} ${names.join(" ")} | ssh root@${host} tar -xC ${target}`;
+    const source = this.directoryOf(holder);
+    const copies = names.map((name) => shellQuote(join(source, name))).join(" ");
+    return `tar -cC ${source} ${names.join(" ")} | ssh root@${host} tar -xC ${target} && rm -r ${copies}`;
   }
 
   #writerFor({ kind }: Named): FileWriter {

@@ -8,9 +8,10 @@ import { Distributor, type Recipient } from "./distributor.ts";
 import { checkNotExpired } from "./expired-ca.ts";
 import { listPaths, loadCertificates } from "./holder-files.ts";
 import type { HostSettings } from "./host-settings.ts";
-import { createMachineId, loadMachineId, parseMachineName } from "./machine-id.ts";
+import { findInitMachine } from "./left-behind.ts";
+import { createMachineId, parseMachineName } from "./machine-id.ts";
 import { type CertPaths, locateCa } from "./paths.ts";
-import { dayMs, findDueMs } from "./signing.ts";
+import { dayMs, findDueMs, type Holder } from "./signing.ts";
 
 export interface HolderRequest extends Recipient {
   readonly days: number;
@@ -91,10 +92,25 @@ async function issueAll(
     const made = await ca.issue({ name, kind: identity.kind, hosts: [], ...machine }, days * dayMs);
     written.push(...(await distributor.writePairs(request, [identity.files], made)));
   }
-  const made = await ca.issue({ name, kind, hosts, ...machine }, days * dayMs);
+  const made = await ca.issue(
+    { name, kind, hosts, ...machine, ...(await describeOrigin(request, options)) },
+    days * dayMs,
+  );
   written.unshift(...(await distributor.writePairs(request, distributor.filesOf(request).pairs, made)));
   await ca.markWritten(name);
   return { end: new X509Certificate(made.certificate).validToDate, written };
+}
+
+/** A client's key stays on this machine until the operator deletes it, so the machine's removal has to report it. */
+async function describeOrigin(
+  { name, kind }: Recipient,
+  { ca, distributor, isForced = false }: IssueOptions,
+): Promise<Pick<Holder, "issuedOn" | "isFromInit">> {
+  if (kind !== "client") return {};
+  const issuedOn = await distributor.loadOwnMachineId();
+  const renewed = isForced ? ca.holders.find((one) => one.name === name) : undefined;
+  const isFromInit = renewed !== undefined && findInitMachine(ca.state, renewed) !== undefined;
+  return { isFromInit, ...(issuedOn !== undefined && { issuedOn }) };
 }
 
 /**
@@ -104,7 +120,7 @@ async function issueAll(
 async function chooseMachineId(recipient: Recipient, { ca, distributor }: IssueOptions): Promise<string> {
   const { name } = recipient;
   const isLocal = distributor.isLocal(recipient);
-  const own = isLocal ? await loadMachineId(distributor.filesOf(recipient).pairs[0]!.cert) : undefined;
+  const own = isLocal ? await distributor.loadOwnMachineId() : undefined;
   const isKept = own !== undefined && parseMachineName(own) === name && ca.state.revokedMachines?.[own] === undefined;
   return isKept ? own : createMachineId(name);
 }

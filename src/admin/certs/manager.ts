@@ -13,9 +13,10 @@ import { ensureCertificate, type HolderRequest, isDue } from "./ensure-certifica
 import { checkNotExpired, describeExpiry, isExpired, listStranded } from "./expired-ca.ts";
 import { normalizeHost } from "./host-names.ts";
 import { type HostSettings, readHostSettings, withLoopbackHosts } from "./host-settings.ts";
-import { queryUsage } from "./machines.ts";
+import { describeLeftBehind } from "./left-behind.ts";
+import { listMachines, queryUsage, unknownUsage } from "./machines.ts";
 import { type CertPaths, locateCa } from "./paths.ts";
-import { checkClusterTrustsCa, checkRotationReady } from "./probe-cluster.ts";
+import { checkClusterTrustsCa, checkMachineAccepted, checkRotationReady } from "./probe-cluster.ts";
 import { type RevokeRequest, selectMachines } from "./select-machines.ts";
 
 interface ManagerOptions extends CertPaths {
@@ -50,6 +51,7 @@ export class CertManager {
   readonly #reporter: Reporter;
   /** No member can be reached until the operator has copied the files. */
   #hasReplacedCa = false;
+  #hasRevoked = false;
 
   /** Locks the CA until `close`. */
   static async open(options: ManagerOptions): Promise<CertManager> {
@@ -79,13 +81,18 @@ export class CertManager {
     this.ca.close();
   }
 
-  /** Waits until the other members have the changes of a shared CA. */
+  /** Waits until the other members have the changes of a shared CA. Only a revocation fails if they do not. */
   async share(): Promise<void> {
     const settings = this.host?.settings;
     if (isExpired(this.ca.certificate, this.#now)) return this.#reporter.warn(describeExpiry(this.ca, this.#now));
     if (this.#hasReplacedCa) return;
     if (!this.ca.place.isShared || !settings?.autoRenewCerts || !(await this.#hasStarted())) return;
-    await this.ca.whileUnlocked(() => awaitShared(this.ca, settings, this.#reporter));
+    await this.ca.whileUnlocked(() =>
+      awaitShared(this.ca, settings).catch((cause: Error) => {
+        if (this.#hasRevoked) throw new AdminError(`the revocation is not in effect yet: ${cause.message}`, { cause });
+        this.#reporter.warn(cause.message);
+      }),
+    );
   }
 
   /** Instructions for copying the changed files to other machines and to clients. */
@@ -128,8 +135,25 @@ export class CertManager {
 
   /** Keeps an existing certificate that is in place, has the same SANs and is not due for renewal. */
   async issue(request: HolderRequest): Promise<void> {
+    if (request.kind === "client") await this.#checkNotRevoked();
     const hosts = [...new Set(request.hosts.map(normalizeHost))];
-    await this.#issue({ ...request, name: checkedName(request.name), hosts }, { isForced: false });
+    const name = checkedName(request.name);
+    await this.#issue({ ...request, name, hosts }, { isForced: await this.#mayHaveLostKeys(request) });
+  }
+
+  /**
+   * Whether a member that does not respond may have run with the existing files, without having confirmed that. Its
+   * replacement needs another machine ID, or the lost machine could not be revoked.
+   */
+  async #mayHaveLostKeys(holder: Recipient): Promise<boolean> {
+    if (holder.kind !== "member" || !this.ca.place.isShared || this.#distributor.isLocal(holder)) return false;
+    const { state } = this.ca;
+    const valid = listMachines(state, unknownUsage).filter(
+      (one) => one.name === holder.name && one.state !== "revoked",
+    );
+    if (valid.length !== 1 || valid[0]!.isConfirmed) return false;
+    const { members = [] } = await this.ca.whileUnlocked(() => queryUsage(state, this.host));
+    return members.some(({ name, isIdentified }) => name === holder.name && !isIdentified);
   }
 
   async renew({ names, all, days }: RenewOptions): Promise<void> {
@@ -145,6 +169,7 @@ export class CertManager {
         `No certificate needs renewal: all ${holders.length} have more than a third of their lifetime left${others}`,
       );
     }
+    if (chosen.some(({ kind }) => kind === "client")) await this.#checkNotRevoked();
     for (const holder of chosen) await this.#renew(holder, days);
   }
 
@@ -158,10 +183,12 @@ export class CertManager {
       this.#reporter.info(`${operand} has no valid certificate left`);
     }
     if (request.lost && !valid.some((machine) => machine.state === "lost")) this.#reporter.info("No machine is lost");
-    for (const { id, name, kind, isConfirmed } of valid) {
+    this.#hasRevoked = true;
+    for (const { id } of valid) {
+      const notes = describeLeftBehind(this.ca.state, id);
       await this.ca.revoke(id);
       this.#reporter.info(`Revoked all certificates of ${id}`);
-      if (kind === "member" && isConfirmed) this.#reporter.info(describeKeyRisk(name));
+      for (const note of notes) this.#reporter.info(note);
     }
     await this.#distributeTrust(["member", "proxy"]);
   }
@@ -237,6 +264,15 @@ export class CertManager {
     return true;
   }
 
+  /** A removed machine keeps its copy of the CA, which never learns of the revocation. So the members are asked. */
+  async #checkNotRevoked(): Promise<void> {
+    const machineId = await this.#distributor.loadOwnMachineId();
+    if (machineId === undefined) return;
+    const endpoints = (await this.#findMembers())?.flatMap(({ clientUrls }) => clientUrls);
+    if (endpoints !== undefined)
+      await this.ca.whileUnlocked(() => checkMachineAccepted(this.ca, { endpoints, machineId }));
+  }
+
   async #issue(request: HolderRequest, { isForced }: { readonly isForced: boolean }): Promise<void> {
     const { ca } = this;
     if (request.days < 1) throw invalidArgument(`--days must be at least 1: ${request.days}`);
@@ -298,10 +334,6 @@ export class CertManager {
     await this.ca.whileUnlocked(() => checkRotationReady(this.ca, { endpoints, mustUseNewCa }));
     if (this.ca.step !== step) throw new AdminError("another etcdctl has continued the rotation meanwhile");
   }
-}
-
-export function describeKeyRisk(name: string): string {
-  return `The disk of ${name} has the CA's key. If it may be compromised, run etcdctl certs rotate-ca`;
 }
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._@-]*$/;

@@ -83,15 +83,37 @@ export async function checkClusterTrustsCa(ca: Ca, endpoints: readonly string[])
   });
 }
 
+/** @throws {AdminError} if a member accepts certificates of the CA, but not those with this machine ID */
+export async function checkMachineAccepted(
+  ca: Ca,
+  { endpoints, machineId }: { readonly endpoints: readonly string[]; readonly machineId: string },
+): Promise<void> {
+  await withProbe(ca, { mustUseNewCa: false }, (anonymous) =>
+    withProbe(ca, { mustUseNewCa: false, machineId }, async (own) => {
+      const isRejected = async (endpoint: string): Promise<boolean> => {
+        const accepts = (tls: typeof own): Promise<boolean> =>
+          fetchVersion({ endpoints: [endpoint], tls }).then(
+            () => true,
+            () => false,
+          );
+        // The member may start or stop between two requests, so the rejection has to occur before and after.
+        return !(await accepts(own)) && (await accepts(anonymous)) && !(await accepts(own));
+      };
+      if (!(await Promise.all(endpoints.map(isRejected))).includes(true)) return;
+      throw new AdminError(`the cluster has revoked this machine, ${machineId}: run this on the machine of a member`);
+    }),
+  );
+}
+
 async function withProbe(
   ca: Ca,
-  { mustUseNewCa }: Pick<ReadinessOptions, "mustUseNewCa">,
+  { mustUseNewCa, machineId }: Pick<ReadinessOptions, "mustUseNewCa"> & { readonly machineId?: string },
   work: (tls: NonNullable<ClientOptions["tls"]>) => Promise<void>,
 ): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "etcdctl-probe-"));
   try {
     // With authentication, only a known user may list the members.
-    const probe = await ca.issueProbe("root");
+    const probe = await ca.issueProbe("root", machineId);
     const [caFile, certFile] = [join(directory, "ca.crt"), join(directory, "probe.pem")];
     await writeFile(caFile, mustUseNewCa ? probe.caCertificate : ca.trusted);
     await writeFile(certFile, probe.certificate + probe.key, { mode: 0o600 });

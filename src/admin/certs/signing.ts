@@ -39,7 +39,7 @@ export async function createSigner(now: Date): Promise<KeyPair> {
   return { certificate: certificate.toString(), key: pem };
 }
 
-export type Holder = Pick<Issued, "name" | "kind" | "hosts" | "machineId">;
+export type Holder = Pick<Issued, "name" | "kind" | "hosts" | "machineId" | "issuedOn" | "isFromInit">;
 
 interface SigningRequest {
   readonly holder: Holder;

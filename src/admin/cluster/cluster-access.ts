@@ -229,6 +229,17 @@ export class ClusterAccess {
     return (JSON.parse(text) as { etcdcluster: string }).etcdcluster;
   }
 
+  /** Whether a member that responds has a certificate with a machine ID, which only a shared CA issues. */
+  async hasSharedCa(members: readonly MemberReport[]): Promise<boolean> {
+    const secure = members.filter(({ clientUrls }) => clientUrls.some((url) => url.startsWith("https:")));
+    const hasId = async (endpoint: string): Promise<boolean> => {
+      const [options, timeoutMs] = this.#http(endpoint);
+      const page = await fetchPage(options, { path: "/version", timeoutMs }).catch(() => undefined);
+      return page?.certificate?.machineId !== undefined;
+    };
+    return (await Promise.all(secure.flatMap(({ endpoint }) => endpoint ?? []).map(hasId))).includes(true);
+  }
+
   /** Metrics of the member by name, with their labels. @throws {Error} */
   getMetrics(endpoint: string): ReturnType<typeof readMetrics> {
     return readMetrics(...this.#http(endpoint));

@@ -7,7 +7,7 @@ import { hasCaIn, locateCa } from "../certs/paths.ts";
 import type { ConnectOptions } from "../connection.ts";
 import type { JoinPlan } from "../init/plan.ts";
 import { readMachineId } from "../init/secure-cluster.ts";
-import { known, observe } from "../observe/fact.ts";
+import { type Fact, known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { ClusterAccess, initialCheckMs } from "./cluster-access.ts";
 import { listTargets, planTlsMove, type TlsMoveOptions } from "./enable-tls.ts";
@@ -20,7 +20,7 @@ import { findTlsRoute } from "./observe-tls.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
 import { locateRecoveryProgress, planRecovery, type RecoverOptions } from "./recover.ts";
-import { planRemoval, type RemoveOptions } from "./remove.ts";
+import { locateRemovalProgress, planRemoval, type RemoveOptions } from "./remove.ts";
 import { formatOwnPeerUrl, locateReplaceProgress, planReplacement } from "./replace.ts";
 import { planOwnRestart, planRestart } from "./restart.ts";
 import { locateRestartProgress } from "./restart-progress.ts";
@@ -33,8 +33,17 @@ const healthy = { healthyWithinMs: initialCheckMs };
 type Options<Own> = Own & LocalOptions & RestarterOptions;
 
 export async function prepareRemoval(access: ClusterAccess, options: RemoveOptions & LocalOptions): Promise<Task> {
-  const seen = await observeCluster(access, options, { members: "quorum", facts: ["own", "alive", "ca", "proxies"] });
-  return prepareTask(planRemoval(seen, options), access, options);
+  const seen = await observeCluster(access, options, {
+    members: "quorum",
+    facts: ["own", "alive", "ca", "proxies"],
+    findProgressPath: () => locateRemovalProgress(options.settingsFile),
+  });
+  const hasSharedCa = await observe("the members' certificates", () => access.hasSharedCa(known(seen.members)));
+  return prepareTask(planRemoval({ ...seen, hasSharedCa }, options), access, options);
+}
+
+function observeCa(options: LocalOptions): Promise<Fact<boolean>> {
+  return observe(options.caDirectory, async () => hasCaIn((await locateCa(options)).directory));
 }
 
 /** @param options.address - The new address of a member that listens only on loopback; empty to detect it. */
@@ -115,7 +124,7 @@ export async function prepareRecovery(connect: ConnectOptions, options: Options<
   const findProgressPath = (): string => locateRecoveryProgress(settingsFile);
   const seen = await observeCluster(new ClusterAccess(connect), options, { survey: options, findProgressPath });
   const machineId = await observe(settings.certFile, () => loadMachineId(settings.certFile));
-  const plan = planRecovery({ ...seen, machineId }, options);
+  const plan = planRecovery({ ...seen, machineId, hasCa: await observeCa(options) }, options);
   // Only this member is contacted, because the other survivors still have the old membership.
   const clientOptions = { ...connect.clientOptions, endpoints: known(seen.survey).own.clientUrls };
   return prepareTask(plan, new ClusterAccess({ ...connect, clientOptions }), options);
@@ -128,7 +137,7 @@ export async function prepareTlsMove(connect: ConnectOptions, options: Options<T
   const seen = route && {
     ...(await observeCluster(access, options, { members: { healthyWithinMs: timeoutMs }, peerTls: route.tls })),
     route,
-    hasCa: await observe(options.caDirectory, async () => hasCaIn((await locateCa(options)).directory)),
+    hasCa: await observeCa(options),
   };
   const plan = planTlsMove(seen, options);
   if (seen !== undefined && !options.finishes) {

@@ -3,6 +3,7 @@
 import { includesUrl, urlHost } from "../../platform/address/index.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError, invalidArgument } from "../error.ts";
+import { rejectOpening } from "../init/exposure.ts";
 import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
 import { type Fact, known } from "../observe/fact.ts";
@@ -27,6 +28,8 @@ export interface GrowOptions extends Pick<JoinFileOptions, "settingsFile" | "out
   readonly dataDir: string;
   /** If false, the command only adds a learner, and a later run promotes it. */
   readonly waits: boolean;
+  /** Whether --tls=false is given. */
+  readonly allowsPlain: boolean;
 }
 
 export interface GrowObservation extends Observation {
@@ -115,7 +118,7 @@ interface GrowthPlan {
 }
 
 function plannedCluster(
-  { dataDir, hosts, ports }: GrowOptions,
+  { allowsPlain, dataDir, hosts, ports }: GrowOptions,
   { members, own, address: reachable }: Pick<GrowthPlan, "members" | "own"> & { readonly address: Fact<string> },
 ): GrowthPlan {
   const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
@@ -126,6 +129,12 @@ function plannedCluster(
     throw new AdminError(`${text}: run this command on its machine`);
   }
   const ownAddress = hidden && known(reachable);
+  if (!allowsPlain && hidden !== undefined) rejectOpening(hidden, ownAddress!);
+  const clientUrls = members.flatMap((member) => member.clientUrls);
+  if (!allowsPlain && !isSecure && !areAllLocal(hosts) && clientUrls.every((url) => url.startsWith("https:"))) {
+    const reason = "the members use TLS only for clients, so the new ones would serve clients without it";
+    throw invalidArgument(`${reason}: give the members https peer URLs first, or accept this with --tls=false`);
+  }
   const urlsOf = (member: MemberReport) =>
     member === hidden ? [urlAt(ownAddress!, parsePort(member.peerUrls[0]!), isSecure)] : member.peerUrls;
   const peerUrls = members.flatMap(urlsOf);

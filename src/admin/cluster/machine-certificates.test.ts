@@ -67,7 +67,7 @@ test("the copies of a member's keys are deleted, unless it may run from them", a
     names.map((name) => ({ name, kind: "member", hosts: ["10.0.0.2"], keepsHosts: false })),
   );
   await writeFile(join(options.caDirectory, "members/m3/etcd.conf"), "");
-  for (const name of ["m1", "m2", "m2", "m3"]) await deleteCopies(options, name);
+  for (const name of ["m1", "m2", "m2", "m3"]) await deleteCopies(options, { name });
   const keys = globSync("**/m?.key", { cwd: directory });
   assert.deepEqual(keys.sort(), ["ca/members/m3/pki/m3.key", "ca/members/m4/pki/m4.key", "pki/m1.key"]);
 });

@@ -73,8 +73,13 @@ export async function issueForMachines(
 /**
  * Deletes this machine's copies of the certificates and private keys that a member has received in its join file. Call
  * it once the member runs with them: until then, a repeated command needs the copies to write the same file again.
+ * @param keyFile - The join file itself, in case the operator has left it here.
  */
-export async function deleteCopies({ caDirectory }: CertPaths, name: string): Promise<void> {
+export async function deleteCopies(
+  { caDirectory }: CertPaths,
+  { name, keyFile }: { readonly name: string; readonly keyFile?: string | undefined },
+): Promise<void> {
+  if (keyFile !== undefined) await rm(keyFile, { force: true });
   const directory = join(caDirectory, "members", name);
   // `init --cluster` also writes settings there, and a member on this machine may run from them.
   if (await pathExists(join(directory, "etcd.conf"))) return;

@@ -25,5 +25,6 @@ export function joinInstructions(
 
 export function toNewMember(options: Pick<JoinFileOptions, "outDirectory">, file: JoinFile): Omit<AddMember, "kind"> {
   const { address, name } = file;
-  return { name, address, peerUrl: formatPeerUrl(file), advice: joinInstructions(options, file) };
+  const keyFile = file.isSecure ? pathOf(options, file) : undefined;
+  return { name, address, peerUrl: formatPeerUrl(file), advice: joinInstructions(options, file), keyFile };
 }

@@ -32,24 +32,19 @@ import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-fi
 import { addressSettings, startLocalMember } from "./local-member.ts";
 import { certifyOwnAddress } from "./machine-certificates.ts";
 import { joinInstructions } from "./machine-files.ts";
-import { buildMoves, findCycleBreakers } from "./move-order.ts";
+import { buildMoves, type Destination, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** How long to wait for a process that holds the data directory to respond at its peer address. */
 const startMs = 30_000;
 
-interface OfflineMoveOptions extends JoinFileOptions {
-  /** The members that have moved, with their new addresses. */
-  readonly hosts: readonly Host[];
-}
-
 /** @throws {AdminError} */
-export async function planOfflineMove(options: OfflineMoveOptions): Promise<Task> {
+export async function planOfflineMove(options: JoinFileOptions & Destination): Promise<Task> {
   const { hosts, settingsFile } = options;
   const settings = await readMemberSettings(settingsFile);
   const members = await recordedMembers(settings, hosts);
-  const files = filesFor(members, hosts);
+  const files = filesFor(members, options);
   const own = files.find(({ name }) => name === settings.name);
   if (own === undefined) {
     const text = `the list has no address for ${settings.name}, the member of this machine`;
@@ -120,8 +115,8 @@ async function membersOfLastRun(dataDir: string): Promise<readonly ClusterMember
 }
 
 /** One file for each member in the list. @throws {AdminError} if the list is invalid */
-function filesFor(members: readonly ClusterMember[], hosts: readonly Host[]): readonly JoinFile[] {
-  const moves = buildMoves(members, hosts);
+function filesFor(members: readonly ClusterMember[], destination: Destination): readonly JoinFile[] {
+  const moves = buildMoves(members, destination);
   const cycleBreakers = findCycleBreakers(moves);
   const moved: MovedPeers = Object.fromEntries(
     moves.map((move) => {

@@ -13,11 +13,11 @@ const members = [1, 2, 3, 4, 5].map((n) => ({
 
 /** `12` stands for m1, which moves to 10.0.0.2. */
 function moves(...pairs: readonly string[]) {
-  return buildMoves(
-    members,
-    pairs.map((pair) => ({ name: `m${pair[0]}`, address: `10.0.0.${pair[1]}` })),
-  );
+  const hosts = pairs.map((pair) => ({ name: `m${pair[0]}`, address: `10.0.0.${pair[1]}` }));
+  return buildMoves(members, { hosts, allowsPlain: false });
 }
+
+const to = (name: string, address: string) => ({ hosts: [{ name, address }], allowsPlain: false });
 
 const namesOf = (some: ReturnType<typeof moves>) => some.map(({ member }) => member.name).join();
 
@@ -41,6 +41,19 @@ test("no two members can be at one address", () => {
 
 test("a member whose client URLs are unknown cannot move, but the others can", () => {
   const known = [{ ...members[0]!, clientUrls: [] }, members[1]!];
-  assert.throws(() => buildMoves(known, [{ name: "m1", address: "10.0.0.6" }]), /the client URLs of m1 are unknown/);
-  assert.equal(namesOf(buildMoves(known, [{ name: "m2", address: "10.0.0.6" }])), "m2");
+  assert.throws(() => buildMoves(known, to("m1", "10.0.0.6")), /the client URLs of m1 are unknown/);
+  assert.equal(namesOf(buildMoves(known, to("m2", "10.0.0.6"))), "m2");
+});
+
+test("a port on localhost moves to the network only with TLS, or with --tls=false", () => {
+  const at = (client: string, peer: string) => [
+    { ...members[0]!, clientUrls: [`${client}:2379`], peerUrls: [`${peer}:2380`] },
+  ];
+  const [plain, secure, open] = ["http://localhost", "https://localhost", "http://10.0.0.1"];
+  for (const local of [at(plain, plain), at(secure, plain), at(plain, secure), at(open, plain)]) {
+    assert.throws(() => buildMoves(local, to("m1", "10.0.0.6")), /without TLS.*enable-tls.*--tls=false/);
+    assert.equal(namesOf(buildMoves(local, { ...to("m1", "10.0.0.6"), allowsPlain: true })), "m1");
+    assert.equal(namesOf(buildMoves(local, to("m1", "127.0.0.2"))), "m1");
+  }
+  assert.equal(namesOf(buildMoves(at(secure, secure), to("m1", "10.0.0.6"))), "m1");
 });

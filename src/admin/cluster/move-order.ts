@@ -2,6 +2,7 @@
 
 import type { ClusterMember } from "../../platform/base/index.ts";
 import { invalidArgument } from "../error.ts";
+import { rejectOpening } from "../init/exposure.ts";
 import type { Host } from "../init/plan.ts";
 import { formatPeerUrl, type JoinFile, movedFile, urlAt } from "./join-file.ts";
 
@@ -14,10 +15,17 @@ export interface Move<MemberReport extends ClusterMember> {
   readonly clientUrl: string;
 }
 
+export interface Destination {
+  /** The members to move, with their new addresses. */
+  readonly hosts: readonly Host[];
+  /** Whether --tls=false is given. */
+  readonly allowsPlain: boolean;
+}
+
 /** The moves in list order. @throws {AdminError} if the list is invalid */
 export function buildMoves<MemberReport extends ClusterMember>(
   members: readonly MemberReport[],
-  hosts: readonly Host[],
+  { hosts, allowsPlain }: Destination,
 ): readonly Move<MemberReport>[] {
   const moves = hosts.map(({ address, name }) => {
     const member = members.find((one) => one.name === name);
@@ -27,6 +35,7 @@ export function buildMoves<MemberReport extends ClusterMember>(
       );
     }
     if (member !== undefined) {
+      if (!allowsPlain) rejectOpening(member, address);
       const file = movedFile(member, address);
       const isSecure = member.clientUrls[0]!.startsWith("https:");
       const clientUrl = urlAt(address, file.ports.client, isSecure);

@@ -2,29 +2,25 @@
 
 import { includesUrl, isSameUrlList } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
-import type { Host } from "../init/plan.ts";
 import { known } from "../observe/fact.ts";
 import { formatNames } from "../observe/member-report.ts";
 import { toJoinPlan } from "./join-file.ts";
 import { addressSettings } from "./local-member.ts";
-import { joinInstructions } from "./machine-files.ts";
-import { buildMoves, orderMoves } from "./move-order.ts";
+import { joinInstructions, pathOf } from "./machine-files.ts";
+import { buildMoves, type Destination, orderMoves } from "./move-order.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
 import { quorumLossNotes } from "./restart.ts";
 import { rejectDuringTlsMove } from "./tls-settings.ts";
 
-export interface MoveOptions extends Pick<JoinFileOptions, "settingsFile" | "outDirectory"> {
-  /** The members to move, with their new addresses. */
-  readonly hosts: readonly Host[];
-}
+export type MoveOptions = Destination & Pick<JoinFileOptions, "settingsFile" | "outDirectory">;
 
 /** @throws {AdminError} */
 export function planMove(seen: Observation, options: MoveOptions): Plan {
-  const { hosts, outDirectory, settingsFile } = options;
+  const { outDirectory, settingsFile } = options;
   const [members, own] = [known(seen.members), known(seen.own)];
-  const pending = buildMoves(members, hosts).filter(
+  const pending = buildMoves(members, options).filter(
     ({ clientUrl, member, to }) => !includesUrl(member.clientUrls, clientUrl) || !isSameUrlList(member.peerUrls, to),
   );
   if (pending.length === 0) return nothingToDo("the members have these addresses");
@@ -47,6 +43,7 @@ export function planMove(seen: Observation, options: MoveOptions): Plan {
       kind: "move-member",
       ...move,
       settings,
+      keyFile: file.isSecure && !isOwn ? pathOf(options, file) : undefined,
       advice: isOwn || isThere ? [] : joinInstructions(options, file),
     });
   }

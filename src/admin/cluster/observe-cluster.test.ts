@@ -52,8 +52,11 @@ test("an unknown member list is not an empty one, and what depends on it has the
   for (const fact of [seen.members, seen.own, seen.alive, seen.ca, seen.proxies]) {
     assert.throws(() => known<unknown>(fact), reason);
   }
-  const options = { names: ["m1"], isInverted: false, isDeadOnly: false, keepsProxies: false };
-  assert.throws(() => planRemoval(seen, options), reason);
+  const options = { names: ["m1"], isInverted: false, isDeadOnly: false, keepsProxies: false, settingsFile: "" };
+  assert.throws(
+    () => planRemoval({ ...seen, hasSharedCa: { isKnown: true, value: false, source: "" } }, options),
+    reason,
+  );
 });
 
 test("a failed query is an error for the operator, which names its source", async (t) => {

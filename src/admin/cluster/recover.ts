@@ -41,6 +41,7 @@ export interface RecoverOptions extends Pick<JoinFileOptions, "settingsFile" | "
 interface RecoverObservation extends Observation {
   /** The ID in this machine's certificate, if that is from a shared CA. */
   readonly machineId: Fact<string | undefined>;
+  readonly hasCa: Fact<boolean>;
 }
 
 /** The file holds a `RecoveryState` as JSON. */
@@ -99,7 +100,11 @@ function planRejoining(seen: RecoverObservation, state: RecoveryState, options: 
     ...others.map((other) => `${other.name}=${formatPeerUrl(other)}`),
   ];
   const steps: PlannedStep[] = [{ kind: "write-recovered-cluster", initialCluster: cluster.join(), settings }];
-  if (machineId !== undefined && removed.length > 0) steps.push({ kind: "revoke-former", names: removed, machineId });
+  const revocation: PlannedStep[] =
+    machineId !== undefined && removed.length > 0 ? [{ kind: "revoke-former", names: removed, machineId }] : [];
+  // Without a copy of the CA, the revocation comes last: another survivor may bring one, and none has to wait for it.
+  const hasCa = known(seen.hasCa);
+  if (hasCa) steps.push(...revocation);
   if (others.length > 0) steps.push({ kind: "write-join-files", files: others, outDirectory, hasOwn: true });
   for (const file of others) steps.push({ kind: "add-member", ...toNewMember(options, file) });
   // So far the cluster has only appliances, so its version may be too high for upstream etcd.
@@ -113,7 +118,7 @@ function planRejoining(seen: RecoverObservation, state: RecoveryState, options: 
     ];
     steps.push({ kind: "add-member", name, address, peerUrl: peerUrls[0]!, advice });
   }
-  return steps;
+  return hasCa ? steps : [...steps, ...revocation];
 }
 
 function buildRecoveryState(kept: readonly Survivor[], own: Survivor, dataDir: string): RecoveryState {

@@ -2,10 +2,10 @@
 
 import type { Machine } from "../certs/machines.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { known } from "../observe/fact.ts";
-import type { MemberReport } from "../observe/member-report.ts";
+import { type Fact, known } from "../observe/fact.ts";
+import { formatNames, type MemberReport } from "../observe/member-report.ts";
 import type { Observation } from "./observe-cluster.ts";
-import type { Plan, PlannedStep } from "./plan.ts";
+import { type Plan, type PlannedStep, parseProgress } from "./plan.ts";
 
 export interface RemoveOptions {
   readonly names: readonly string[];
@@ -14,10 +14,21 @@ export interface RemoveOptions {
   /** Keeps members and proxies that are running. */
   readonly isDeadOnly: boolean;
   readonly keepsProxies: boolean;
+  readonly settingsFile: string;
+}
+
+interface RemovalObservation extends Observation {
+  /** Whether the members share a CA, of which this machine need not have a copy. */
+  readonly hasSharedCa: Fact<boolean>;
+}
+
+/** The file lists machine IDs as JSON, and exists until all running members know that these are revoked. */
+export function locateRemovalProgress(settingsFile: string): string {
+  return `${settingsFile}.revoking`;
 }
 
 /** @throws {AdminError} */
-export function planRemoval(seen: Observation, options: RemoveOptions): Plan {
+export function planRemoval(seen: RemovalObservation, options: RemoveOptions): Plan {
   const { isDeadOnly, isInverted, names } = options;
   const [members, own, ca] = [known(seen.members), known(seen.own), known(seen.ca)];
   if (ca?.isShared && own === undefined) {
@@ -34,8 +45,9 @@ export function planRemoval(seen: Observation, options: RemoveOptions): Plan {
     names.includes(name) !== isInverted && !spared.some((one) => one.name === name);
   // Dead members are removed first, which shrinks the quorum without losing a live vote.
   const leaving = members.filter(isChosen).sort((a, b) => Number(isUp(a)) - Number(isUp(b)));
+  const begun = parseProgress<string[]>(known(seen.progress)) ?? [];
   const machines = (ca?.machines ?? [])
-    .filter((machine) => machine.kind !== "client" && machine.state !== "revoked" && isChosen(machine))
+    .filter((one) => one.kind !== "client" && (one.state === "revoked" ? begun.includes(one.id) : isChosen(one)))
     // A member that stays may use a certificate with another name.
     .filter(({ name, state }) => state !== "current" || leaving.some((member) => member.name === name));
   const staying = members.filter((member) => !leaving.includes(member));
@@ -44,18 +56,27 @@ export function planRemoval(seen: Observation, options: RemoveOptions): Plan {
     const reason = `${own!.member.name} cannot pass on its own revocation`;
     throw invalidArgument(`${reason}: run this command on the machine of a member that stays`);
   }
-  const removed = [...new Set([...leaving, ...machines].map(({ name }) => name))];
+  // A caller may pass these names to another removal, so they omit a pending revocation that it has not chosen.
+  const removed = [...new Set([...leaving, ...machines.filter(isChosen)].map(({ name }) => name))];
   const present = [...leaving, ...proxies.filter(isChosen)];
+  if (present.length > 0 && !ca?.isShared && known(seen.hasSharedCa)) {
+    const reason = `this machine has no copy of the cluster's CA, so it cannot revoke ${formatNames(present)}`;
+    throw new AdminError(`${reason}: run this on the machine of a member that stays, and has pki/authority.json`);
+  }
+  const ids = machines.map(({ id }) => id);
+  const text = ids.length === 0 ? undefined : JSON.stringify(ids);
   const selection = `${isInverted ? "besides" : "named"} ${names.join(", ")}`;
   const nothing = `the cluster has no ${isDeadOnly ? "dead " : ""}member or certificate ${selection}`;
+  const resumed = "Complete the revocation of an earlier removal";
   return {
-    title: removed.length > 0 ? `Remove ${removed.join(", ")} from the cluster` : nothing,
+    title: removed.length > 0 ? `Remove ${removed.join(", ")} from the cluster` : ids.length > 0 ? resumed : nothing,
     notes: [...describeLeftovers(present, machines), ...(leaving.length > 0 ? describeTolerance(staying) : [])],
     steps: [
       ...leaving.map((member) => toRemoval(member, isDeadOnly)),
-      ...(machines.length === 0 ? [] : [{ kind: "revoke-machines", ids: machines.map(({ id }) => id) } as const]),
+      ...(machines.length === 0 ? [] : [{ kind: "revoke-machines", ids } as const]),
     ],
     details: { removed, running: removed.filter((name) => running.some((one) => one.name === name)) },
+    ...(ca?.isShared && { progress: { path: locateRemovalProgress(options.settingsFile), text } }),
   };
 }
 

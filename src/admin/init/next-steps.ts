@@ -3,6 +3,7 @@
 import { shellQuote } from "../../platform/base/index.ts";
 import { findUnitName } from "../service.ts";
 import { quotedValue } from "../settings/edit-conf.ts";
+import { isOnNetwork } from "./exposure.ts";
 import { type ClusterPlan, clusterSettings, type Plan, url } from "./plan.ts";
 import type { TlsSetup } from "./secure-cluster.ts";
 
@@ -74,7 +75,7 @@ function otherHosts(plan: ClusterPlan, { otherFiles, secured }: Written): string
       plan.ports.peer === 2380 ? "" : ` --peer-port ${plan.ports.peer}`
     }`;
     const given = Object.entries(plan.givenSettings ?? {}).map((pair) => ` ${shellQuote(pair.join("="))}`);
-    const command = `etcdctl init --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}${given.join("")}`;
+    const command = `etcdctl init${isOnNetwork(plan) ? " --tls=false" : ""} --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}${given.join("")}`;
     return [`on ${host.name} (${host.address}): ${command}`, "or set there:", ...formatSettings(plan, host)].join(
       "\n      ",
     );

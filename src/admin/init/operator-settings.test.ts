@@ -20,7 +20,7 @@ test("a rebuilt machine gets the chosen settings at its own address, and nothing
   const settings = listPortableSettings(resolution!);
   const members = [{ id: "1", name: "m1", peerUrls: ["http://10.0.0.1:2380"], clientUrls: [], isLearner: false }];
   const text = await formatClusterFile({ clusterId: "1", members }, { sharedCaFile: undefined, settings });
-  const operands = initArguments(parseClusterFile(text, "file"))!.slice(4);
+  const operands = initArguments(parseClusterFile(text, "file"))!.slice(5);
   assert.deepEqual(Object.fromEntries(localizeSettings(parseSettingOperands(operands), "fd00::2")), {
     ETCD_LISTEN_METRICS_URLS: "http://[fd00::2]:2381,http://127.0.0.1:2381",
     ETCD_MAX_TXN_OPS: "500",

@@ -1,5 +1,5 @@
-// Certificates for members set up by init. For a new cluster it issues them for all machines and the operator; a
-// joining member must already have its own.
+// Certificates for members set up by init. For a new cluster it issues them for all machines; a joining
+// member must already have its own.
 
 import { basename, join } from "node:path";
 import { errorMessage } from "../../platform/base/index.ts";
@@ -18,9 +18,6 @@ import { invalidArgument, ioFailure } from "../error.ts";
 import type { PeerTls } from "../peer-queries.ts";
 import type { MachineConfig } from "../settings/machine-config.ts";
 import type { JoinPlan, Place, Plan } from "./plan.ts";
-
-/** With authentication, the CN is the user name. */
-const operator = { name: "root", kind: "client", hosts: [] } as const;
 
 export interface TlsSetup {
   /** Variables for upstream's etcdctl, separated by spaces: `ETCDCTL_CACERT=...`. */
@@ -44,7 +41,7 @@ export async function secureNewCluster(config: MachineConfig, options: NewCluste
   const holders = host.members.map(
     ({ name, hosts }) => ({ name, hosts: hosts.map(normalizeHost), kind: "member" }) as const,
   );
-  await checkRecipients([...holders, operator], { ...options, host });
+  await checkRecipients(holders, { ...options, host });
   const ca = await Ca.open(await locateCa(options), { now, ifMissing: "create" });
   try {
     const distributor = await Distributor.begin(ca, options, host);
@@ -60,13 +57,8 @@ export async function secureNewCluster(config: MachineConfig, options: NewCluste
       const names = conf === undefined ? ["pki"] : ["pki", basename(file)];
       copyCommands.set(name, distributor.copyCommand(holder, names));
     }
-    await ensureCertificate({ ...operator, days: defaultDays }, { ca, distributor, now });
-    const { caBundle, pairs } = distributor.filesOf(operator);
     const [admin] = distributor.identitiesOf({ name: host.name, kind: "member" });
-    // With a shared CA, the admin identity is suggested, since it is renewed and the operator's certificate is not.
-    const credentials = ca.place.isShared
-      ? formatCredentials({ caBundle: host.files.caBundle, pairs: [admin!.files] })
-      : formatCredentials({ caBundle, pairs });
+    const credentials = formatCredentials({ caBundle: host.files.caBundle, pairs: [admin!.files] });
     return { credentials, copyCommands, caNote: `The CA is in ${ca.path}: ${describeCaPlace(ca.place)}` };
   } finally {
     ca.close();

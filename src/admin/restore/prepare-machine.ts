@@ -82,7 +82,7 @@ export function initArguments({ members, settings = {} }: ClusterFile): string[]
     return found === usual ? [] : [flag, found];
   };
   return [
-    ...([...first.peerUrls, ...first.clientUrls].some((url) => url.startsWith("https:")) ? ["--tls"] : []),
+    [...first.peerUrls, ...first.clientUrls].some((url) => url.startsWith("https:")) ? "--tls" : "--tls=false",
     ...["--cluster", hosts.join(), "--name", first.name],
     ...port("--client-port", first.clientUrls[0], "2379"),
     ...port("--peer-port", first.peerUrls[0], "2380"),

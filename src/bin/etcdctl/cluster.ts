@@ -56,6 +56,7 @@ export async function grow(invocation: CliInvocation): Promise<void> {
     ports: readPorts(flags),
     dataDir: flags.text("data-dir"),
     address: flags.text("address"),
+    allowsPlain: !flags.bool("tls"),
     waits: !flags.bool("no-wait"),
   });
   await confirmAndRun(invocation, task);
@@ -109,7 +110,7 @@ export async function move(invocation: CliInvocation): Promise<void> {
   const isOffline = flags.bool("offline");
   if (isOffline) prepare(invocation);
   const access = isOffline ? undefined : await openAccess(invocation);
-  const options = { ...readSharedOptions(invocation), hosts };
+  const options = { ...readSharedOptions(invocation), hosts, allowsPlain: !flags.bool("tls") };
   const task = await (access === undefined ? planOfflineMove(options) : prepareMove(access, options));
   await confirmAndRun(invocation, task);
 }

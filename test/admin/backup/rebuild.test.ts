@@ -63,6 +63,7 @@ test("three new machines, the bucket and the key are enough", async (t) => {
   const old = await createSite(t, [loopbackHost, ...otherLoopbackHosts]);
   await old.init();
   for (const name of names) await old.services.run("start", name);
+  await old.run("certs", "issue", "client", "root", "--file", old.at("m1", "etcd.conf"));
   // The clients keep these files.
   const fileOf = (name: string): string => old.at("m1", `ca/clients/root/${name}`);
   const tls = ["--cacert", fileOf("ca.crt"), "--cert", fileOf("root.crt"), "--key", fileOf("root.key")];

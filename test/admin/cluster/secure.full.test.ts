@@ -1,7 +1,7 @@
 // The life cycle of a cluster with TLS and users, under load: it grows, restarts, moves, and loses members. Each
 // command is killed after every durable change, and run again: see cluster-command.ts.
 import assert from "node:assert/strict";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -38,7 +38,9 @@ function tlsOfRoot() {
 async function setUp(t: TestContext, name: string, how?: "without interruptions"): Promise<void> {
   const path = join(machines.directory, `${name}.join`);
   await eventually(`the file for ${name} is written`, async () => existsSync(path), hangTimeout);
-  const init = ["init", "--yes", "--from", path, ...place(name)];
+  const received = `${path}.received`;
+  renameSync(path, received);
+  const init = ["init", "--yes", "--from", received, ...place(name)];
   const operator = new Operator(t, {});
   if (how === undefined) {
     const { changes } = await operator.throughInterruptions(init);
@@ -47,7 +49,7 @@ async function setUp(t: TestContext, name: string, how?: "without interruptions"
     const { exit, stderr } = await operator.run(...init);
     assert.equal(exit, 0, stderr);
   }
-  rmSync(path);
+  rmSync(received);
 }
 
 /** With writers, whose acknowledged writes must all be there. */
@@ -80,6 +82,8 @@ before(async () => {
   const init = ["init", ...alone, ...machines.ports, ...place("m1")];
   const made = await new Operator(file, {}).run(...init);
   assert.equal(made.exit, 0, made.stderr);
+  const issued = await new Operator(file, {}).run("certs", "issue", "client", "root", "--file", machines.fileOf("m1"));
+  assert.equal(issued.exit, 0, issued.stderr);
   (await machines.add("m1", { tls })).start();
   await machines.ready();
   for (const command of [

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { between, chance } from "../world/dice.ts";
 import { type Change, Command, type CommandHooks, type Outcome, type Program } from "./command.ts";
@@ -102,6 +102,8 @@ export class Operator {
 
   /** No unit reads a simulated machine's settings, so the operator stops and starts its member in the unit's place. */
   async #useFile(path: string, host: Host): Promise<boolean> {
+    // The command deletes a file with keys once the member runs with them.
+    if (!existsSync(path)) return false;
     const copy = host.at("received", basename(path));
     copyFile(path, copy);
     const { replacesData, peerUrls } = JSON.parse(readFileSync(copy, "utf8"));

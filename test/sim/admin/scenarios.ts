@@ -39,9 +39,8 @@ async function lose(story: Story, lost: readonly Host[]): Promise<void> {
   await awaitHealthy(story.site, story.members);
 }
 
-async function checkRevoked(story: Story, serialNumbers: readonly string[]): Promise<void> {
+function checkRevoked(story: Story, serialNumbers: readonly string[]): void {
   if (!story.isSecure) return;
-  await story.revokeByHandIfWarned();
   const areRevoked = serialNumbers.every((serialNumber) => story.isRevoked(serialNumber));
   story.site.check(areRevoked, "the machines that have left are revoked", "");
 }
@@ -57,7 +56,7 @@ const remove: Scenario = async (story) => {
   const args = ["cluster", "remove", leaving.map(({ name }) => name).join(), ...endpoints];
   await story.complete(own, args);
   await story.checkRepeatChangesNothing(own, args);
-  await checkRevoked(story, serialNumbers);
+  checkRevoked(story, serialNumbers);
 };
 
 const grow: Scenario = async (story) => {
@@ -77,7 +76,12 @@ const grow: Scenario = async (story) => {
   const mayLeaveCopies = story.hasFormer;
   if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
   await story.complete(own, args);
-  const copies = added.map(({ name }) => own.at("ca/members", name, "pki")).filter(existsSync);
+  const copies = added
+    .flatMap(({ name }) => [
+      own.at("ca/members", name, "pki"),
+      ...(story.isSecure ? [own.at("out", `${name}.join`)] : []),
+    ])
+    .filter(existsSync);
   site.check(mayLeaveCopies || copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
   await story.checkRepeatChangesNothing(own, args);
 };
@@ -105,7 +109,7 @@ const replace: Scenario = async (story) => {
   const args = replaceArgs(story, host);
   await story.complete(host, args);
   await story.checkRepeatChangesNothing(host, args);
-  await checkRevoked(story, [serialNumber]);
+  checkRevoked(story, [serialNumber]);
 };
 
 /** The member is alive from the start, or comes back while the operator reads the plan. */
@@ -223,7 +227,7 @@ const recover: Scenario = async (story) => {
   ledger.giveUp(Math.max(...story.members.map((host) => committed.get(host)!)));
   story.isWriting = true;
   await story.checkRepeatChangesNothing(own, args);
-  await checkRevoked(story, serialNumbers);
+  checkRevoked(story, serialNumbers);
 };
 
 /** The machines that seemed lost return after a recovery has begun, but before it has changed its member. */

@@ -39,8 +39,6 @@ export class Story {
   #stranger: Host | undefined;
   #former: FormerRelease | undefined;
   #points = 0;
-  /** Where a command has warned that it has revoked nothing. */
-  #warnedAt: Host | undefined;
 
   constructor(site: Site, former?: FormerRelease) {
     const { loop, random, plan } = site;
@@ -103,7 +101,6 @@ export class Story {
       const beganMs = loop.nowMs;
       const outcome = await operator.run(host, [...args, ...this.login]);
       const { exit, lines } = outcome;
-      if (lines.some((line) => line.includes("nothing is revoked")) && faults.excuses(beganMs)) this.#warnedAt = host;
       if (exit === 0 || (exit !== "killed" && accepts(outcome))) return outcome;
       if (exit !== "killed") site.count("failed run");
       if (lines.some((line) => line.includes("Rolled back"))) site.count("rollback");
@@ -157,15 +154,12 @@ export class Story {
       const endpoints = this.isSecure ? [] : ["--endpoints", clientUrlOf(host)];
       const { exit, lines } = await this.operator.run(host, ["user", "list", ...endpoints, ...this.login]);
       site.check(exit === 0, "root can log in", `${host.name}: ${lines.join()}`);
-      const left = [...readFiles(host.directory).keys()].filter((path) => /\.re(cover|plac)ing|restart-/.test(path));
+      const left = [...readFiles(host.directory).keys()].filter((path) =>
+        /\.re(cover|plac|vok)ing|restart-/.test(path),
+      );
       site.check(left.length === 0, "a completed command leaves no progress file", left.join());
       if (this.isSecure) site.check(!this.isRevoked(serialOf(host)), "no member is revoked", host.name);
     }
-  }
-
-  /** A new member that crashes may not get the CA in time. This is the remedy of docs/how-to/tls.md. */
-  async revokeByHandIfWarned(): Promise<void> {
-    if (this.#warnedAt !== undefined) await this.operator.run(this.#warnedAt, ["certs", "revoke", "--lost"]);
   }
 
   isRevoked(serialNumber: string): boolean {

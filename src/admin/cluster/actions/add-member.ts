@@ -11,6 +11,8 @@ export interface AddMember {
   readonly peerUrl: string;
   /** Instructions for the operator to follow on the new machine. */
   readonly advice: readonly string[];
+  /** The path of the machine's join file, if that has private keys. */
+  readonly keyFile?: string | undefined;
 }
 
 /** The first half of `AddMember`, for a command that does not wait for the machine. */
@@ -18,14 +20,20 @@ export interface AddLearner extends Omit<AddMember, "kind"> {
   readonly kind: "add-learner";
 }
 
-export function addMemberStep({ name, address, peerUrl, advice }: AddMember, { access, options }: Context): Step {
+export function addMemberStep(
+  { name, address, peerUrl, advice, keyFile }: AddMember,
+  { access, options }: Context,
+): Step {
   return {
     text: `add ${name} (${address}) as a learner, and promote it when it has caught up`,
     async run(reporter) {
       const id = await addLearner(access, peerUrl);
       const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
       if (!isStarted) for (const line of advice) reporter.info(line);
-      await promoteLearner(access, id, { timeoutMs: options.waitMs, onStarted: () => deleteCopies(options, name) });
+      await promoteLearner(access, id, {
+        timeoutMs: options.waitMs,
+        onStarted: () => deleteCopies(options, { name, keyFile }),
+      });
       await access.waitUntilHealthy(options.waitMs);
       return `${name} is a voting member`;
     },

@@ -15,6 +15,8 @@ export interface MoveMember extends Move<MemberReport> {
   readonly settings: ConfValues | undefined;
   /** Instructions for the operator, for a member on another machine. */
   readonly advice: readonly string[];
+  /** The path of that machine's join file, if it has private keys. */
+  readonly keyFile: string | undefined;
 }
 
 export async function moveMemberStep(planned: MoveMember, { access, options, restarter }: Context): Promise<Step> {
@@ -35,7 +37,7 @@ export async function moveMemberStep(planned: MoveMember, { access, options, res
       }
       for (const line of advice) reporter.info(line);
       await access.waitForEndpoint(clientUrl, member, waitMs);
-      await deleteCopies(options, file.name);
+      await deleteCopies(options, { name: file.name, keyFile: planned.keyFile });
       await recordPeerUrls(access, member, to);
       isRecorded = true;
       await access.waitUntilHealthy(waitMs);

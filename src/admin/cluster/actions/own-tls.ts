@@ -116,7 +116,10 @@ export function securePeerUrlsStep({ members, route }: SecurePeerUrls, { options
       }
       const ca = await Ca.open(await locateCa(options), { now: options.now() });
       ca.close();
-      if (ca.place.isShared) await awaitShared(ca, await readMemberSettings(options.settingsFile), reporter);
+      if (ca.place.isShared) {
+        const settings = await readMemberSettings(options.settingsFile);
+        await awaitShared(ca, settings).catch(({ message }: Error) => reporter.warn(message));
+      }
       return undefined;
     },
   };

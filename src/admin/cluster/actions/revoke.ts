@@ -3,10 +3,12 @@
 import { awaitShared } from "../../certs/await-shared.ts";
 import { Ca } from "../../certs/ca.ts";
 import { readMemberSettings } from "../../certs/host-settings.ts";
+import { describeLeftBehind } from "../../certs/left-behind.ts";
 import { listMachines, unknownUsage } from "../../certs/machines.ts";
-import { CertManager, describeKeyRisk } from "../../certs/manager.ts";
+import { CertManager } from "../../certs/manager.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../../certs/paths.ts";
 import { recordChange } from "../../durable-changes.ts";
+import { AdminError } from "../../error.ts";
 import { pollUntil } from "../../poll.ts";
 import type { LocalOptions } from "../options.ts";
 import type { Step } from "../steps.ts";
@@ -50,7 +52,10 @@ export interface RevokeFormer {
   readonly machineId: string;
 }
 
-/** This step needs a shared CA, and this machine's member must be running to send the revocation to the others. */
+/**
+ * This step needs a shared CA, and this machine's member must be running to send the revocation to the others. If it
+ * fails, the command's progress file stays, so that a repeated command takes the step again.
+ */
 export function revokeFormerStep({ names, machineId }: RevokeFormer, { options }: Context): Step {
   return {
     text: `revoke the former certificates of ${names.join(", ")}`,
@@ -62,12 +67,11 @@ export function revokeFormerStep({ names, machineId }: RevokeFormer, { options }
           const found = await locateCa(options);
           return found.isShared && (await hasCaIn(found.directory)) ? found : undefined;
         },
-      }).catch(() => undefined);
-      if (place === undefined) {
-        const remedy = "see the manual's how-to/tls.md for a CA that is lost or offline";
-        reporter.warn(`No member has sent the CA, so nothing is revoked: ${remedy}`);
-        return undefined;
-      }
+      }).catch((cause: Error) => {
+        const remedy =
+          "see journalctl -u etcd, and run this command again; for a lost CA, see the manual's how-to/tls.md";
+        throw new AdminError(`${cause.message}, so nothing is revoked yet: ${remedy}`, { cause });
+      });
       const ca = await Ca.open(place, { now: options.now() });
       try {
         const others = listMachines(ca.state, unknownUsage).filter(
@@ -76,14 +80,15 @@ export function revokeFormerStep({ names, machineId }: RevokeFormer, { options }
         for (const name of names) {
           const former = others.filter((one) => one.name === name);
           if (former.length === 0) continue;
+          const notes = new Set(former.flatMap(({ id }) => describeLeftBehind(ca.state, id)));
           for (const { id } of former) await ca.revoke(id);
           recordChange(`${name} is revoked`);
-          reporter.info(describeKeyRisk(name));
+          for (const note of notes) reporter.info(note);
         }
       } finally {
         ca.close();
       }
-      await awaitShared(ca, await readMemberSettings(options.settingsFile), reporter);
+      await awaitShared(ca, await readMemberSettings(options.settingsFile));
       return undefined;
     },
   };

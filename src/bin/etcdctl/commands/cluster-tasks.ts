@@ -24,6 +24,13 @@ const settingsFlag: Flag = {
   help: "settings file of this machine's member",
 };
 
+const tlsFlag: Flag = {
+  name: "tls",
+  kind: "bool",
+  initial: "true",
+  help: "with --tls=false, a member that listens on localhost may be opened to the network without TLS",
+};
+
 /** Flags that set the contents of the files for other machines. */
 const machineFlags: readonly Flag[] = [
   { name: "out", kind: "string", initial: ".", help: "directory for the join files, NAME.join" },
@@ -117,6 +124,7 @@ you have added on this machine.
           kind: "string",
           help: "address at which other members reach this machine, if its member listens only on localhost",
         },
+        tlsFlag,
         {
           name: "no-wait",
           kind: "bool",
@@ -165,7 +173,8 @@ omitting a proxy's host user revokes its former certificate.
       operands: "NAME,... [options]",
       short: "Removes members and proxies, and revokes their certificates",
       long: `Run it on the machine of a member that stays. A leader transfers leadership first. A running voter is removed
-only while all other voters are healthy. No file on the removed machine is deleted.
+only while all other voters are healthy. The command fails until all running members know of the revocation.
+Clients' certificates that were issued on a removed machine are listed, and stay valid. No file there is deleted.
 `,
       flags: [
         settingsFlag,
@@ -252,6 +261,7 @@ files to the others, or run the same command on each machine.
 `,
       flags: [
         { name: "offline", kind: "bool", help: "all machines have moved, and the members cannot reach each other" },
+        tlsFlag,
         settingsFlag,
         caFlag,
         ...machineFlags.filter(({ name }) => name === "out"),

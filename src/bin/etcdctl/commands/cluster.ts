@@ -285,7 +285,11 @@ ETCD_AUTO_DISARM_QUOTA_ALARM=true, and a proxy its own URL as ETCD_ADVERTISE_CLI
 For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
 `,
   flags: [
-    { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },
+    {
+      name: "tls",
+      kind: "bool",
+      help: "uses TLS and creates certificates; the default for a new cluster that is not on loopback, and for joining one with TLS",
+    },
     caFlag,
     offlineCaFlag,
     { name: "single", kind: "bool", help: "a single member" },

@@ -2,7 +2,16 @@
 // checked by etcd (--skip-check), and the cluster to join is a fake one.
 
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -63,7 +72,7 @@ test("a single member listens on localhost unless an address is given", async (t
     "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://localhost:2380",
   ]);
   assert.equal(statSync(file).mode & 0o777, 0o640);
-  const named = await init(["--single", "--address", "db.example", "--file", "-"]);
+  const named = await init(["--single", "--address", "db.example", "--tls=false", "--file", "-"]);
   assert.match(named.stdout, /^ETCD_LISTEN_CLIENT_URLS=http:\/\/0\.0\.0\.0:2379$/m);
   assert.match(named.stdout, /^ETCD_ADVERTISE_CLIENT_URLS=http:\/\/db\.example:2379$/m);
 });
@@ -74,6 +83,7 @@ test("a proxy gets the endpoints of the cluster, and the files for them", async 
   const { stdout } = await init([
     "--proxy",
     "--readonly",
+    "--tls=false",
     "--address",
     "10.0.0.9",
     ...endpoints,
@@ -103,6 +113,7 @@ test("a new cluster has the same list and token on every machine", async (t) => 
   const file = join(path, "etcd.conf");
   const others = join(path, "others");
   const { exitCode, stdout } = await init([
+    "--tls=false",
     "--cluster",
     three,
     "--name",
@@ -130,19 +141,19 @@ test("a new cluster has the same list and token on every machine", async (t) => 
 
 test("without files for the other machines, their commands and lines are printed", async (t) => {
   const file = join(directory(t), "etcd.conf");
-  const given = ["--cluster", three, "--name", "m2", "--token", "prod", "--peer-port", "3380"];
+  const given = ["--tls=false", "--cluster", three, "--name", "m2", "--token", "prod", "--peer-port", "3380"];
   const { stdout } = await init([...given, "--file", file, "--skip-check"]);
   assert.match(
     stdout,
-    /on m1 \(10\.0\.0\.1\): etcdctl init --cluster m1=10\.0\.0\.1,.* --name m1 --token prod .* --peer-port 3380\n/,
+    /on m1 \(10\.0\.0\.1\): etcdctl init --tls=false --cluster m1=10\.0\.0\.1,.* --name m1 --token prod .* --peer-port 3380\n/,
   );
   assert.match(stdout, /^ {6}ETCD_NAME=m3$/m);
 });
 
-test("with TLS there are certificates for all machines, and settings that use them", async (t) => {
+test("a cluster on the network gets certificates for all machines, and settings that use them", async (t) => {
   const path = directory(t);
   const file = join(path, "etcd.conf");
-  const args = ["--tls", "--cluster", three, "--name", "m1", "--file", file, "--skip-check"];
+  const args = ["--cluster", three, "--name", "m1", "--file", file, "--skip-check"];
   const { exitCode, stdout, stderr } = await init(args);
   assert.equal(exitCode, 0, stderr);
   const lines = inForce(readFileSync(file, "utf8"));
@@ -158,7 +169,12 @@ test("with TLS there are certificates for all machines, and settings that use th
     assert.ok(lines.includes(line), line);
   }
   const [m2, m3] = [join(path, "ca/members/m2"), join(path, "ca/members/m3")];
-  assert.ok(stdout.includes(`  tar -cC ${m2} pki etcd.conf | ssh root@10.0.0.2 tar -xC ${path}\n`));
+  assert.ok(
+    stdout.includes(
+      `  tar -cC ${m2} pki etcd.conf | ssh root@10.0.0.2 tar -xC ${path} && rm -r ${m2}/pki ${m2}/etcd.conf\n`,
+    ),
+  );
+  assert.deepEqual(readdirSync(join(path, "ca")), ["members"], "no client has a key");
   assert.match(readFileSync(join(m3, "etcd.conf"), "utf8"), /^ETCD_KEY_FILE=.*\/pki\/m3\.key$/m);
   assert.match(stdout, /^ {2}export ETCDCTL_CACERT=\S+ ETCDCTL_CERT=\S+m1-admin\.pem ETCDCTL_KEY=\S+ /m);
   const others = join(path, "others");
@@ -169,11 +185,51 @@ test("with TLS there are certificates for all machines, and settings that use th
 test("a member joins over TLS once it has its certificate", async (t) => {
   const path = directory(t);
   const place = ["--name", "m4", "--address", "10.0.0.4", "--file", join(path, "etcd.conf")];
-  const joining = ["--tls", "--join", "--endpoints", "https://10.0.0.1:2379", ...place];
+  const joining = ["--join", "--endpoints", "https://10.0.0.1:2379", ...place];
   const { exitCode, stderr } = await init([...joining, "--skip-check"]);
   assert.equal(exitCode, 128);
   assert.match(stderr, /there is no .*m4\.crt yet: run "etcdctl certs issue member m4=10\.0\.0\.4"/);
   assert.deepEqual(readdirSync(path), []);
+});
+
+test("only a new cluster that is not on loopback gets TLS by default", async () => {
+  const schemes = async (...args: string[]) => {
+    const lines = inForce((await init([...args, "--file", "-"])).stdout).join();
+    return [...new Set(lines.match(/https?(?=:)/g))].join();
+  };
+  for (const address of ["10.0.0.1", "db.example", "fd00::1"]) {
+    assert.equal(await schemes("--single", "--address", address), "https");
+    assert.equal(await schemes("--single", "--address", address, "--tls=false"), "http");
+  }
+  for (const address of ["localhost", "127.0.0.2", "::1"])
+    assert.equal(await schemes("--single", "--address", address), "http");
+  assert.equal(await schemes("--cluster", "a=127.0.0.1,b=10.0.0.2", "--name", "a"), "https");
+  assert.equal(await schemes("--cluster", "a=127.0.0.1,b=127.0.0.2", "--name", "a"), "http");
+});
+
+test("a repeated command keeps the scheme of a member without TLS, unless it sets up a new one", async (t) => {
+  const path = directory(t);
+  const [file, data] = [join(path, "etcd.conf"), join(path, "data")];
+  const args = ["--cluster", three, "--name", "m1", "--file", file, "--data-dir", data, "--skip-check"];
+  await init([...args, "--tls=false"]);
+  assert.match((await init(args)).stdout, /^Nothing to do/);
+  mkdirSync(join(data, "member/wal"), { recursive: true });
+  assert.match((await init([...args, "--force", "--recommended"])).stdout, /^Wrote/);
+  assert.match(readFileSync(file, "utf8"), /^ETCD_ADVERTISE_CLIENT_URLS=http:/m);
+  rmSync(data, { recursive: true });
+  await init([...args, "--force"]);
+  assert.match(readFileSync(file, "utf8"), /^ETCD_ADVERTISE_CLIENT_URLS=https:/m);
+});
+
+test("a proxy opens a local or a TLS cluster to the network only with --tls=false", async () => {
+  const proxy = (endpoint: string, ...more: string[]) =>
+    init(["--proxy", "--endpoints", endpoint, ...more, "--file", "-"]);
+  for (const endpoint of ["localhost:2479", "https://10.0.0.1:2379"]) {
+    assert.match((await proxy(endpoint, "--address=10.0.0.9")).stderr, /without TLS: .*--tls=false/);
+    assert.equal((await proxy(endpoint, "--address=10.0.0.9", "--tls=false")).exitCode, 0);
+    assert.equal((await proxy(endpoint)).exitCode, 0);
+  }
+  assert.equal((await proxy("http://10.0.0.1:2379", "--address=10.0.0.9")).exitCode, 0);
 });
 
 test("an edited file is not replaced, or a copy is kept", async (t) => {
@@ -310,6 +366,7 @@ test("a power cut at any moment leaves the old settings or the new ones, and all
   });
   const others = join(path, "for", "others");
   const { exitCode } = await init([
+    "--tls=false",
     "--cluster",
     three,
     "--name",

@@ -26,6 +26,7 @@ import {
 import { readCertPaths } from "../cert-paths.ts";
 import { prepare } from "../connection.ts";
 import { promptYesNo } from "../prompt.ts";
+import { needsTls } from "./choose-tls.ts";
 import { readConnectOptions, useMemberCertificate } from "./connect.ts";
 import { isPlanned, readPlan } from "./plan-flags.ts";
 import { promptForPlan } from "./plan-prompts.ts";
@@ -69,6 +70,7 @@ async function readSetup(invocation: CliInvocation): Promise<Setup> {
     await promptForPlan(io, flags);
   }
   const makeToken = () => `etcd-${randomBytes(tokenBytes).toString("hex")}`;
+  if (!flags.isGiven("tls") && (await needsTls(readPlan(flags, makeToken), flags))) flags.set("tls", "true");
   const flagged = readPlan(flags, makeToken);
   const recommended = flags.bool("recommended") ? recommendSettings(flagged, new Map(Object.entries(operands))) : [];
   const givenSettings = { ...Object.fromEntries(recommended), ...operands };

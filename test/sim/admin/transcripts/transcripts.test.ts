@@ -9,18 +9,30 @@ const corrections: Readonly<Record<string, (recorded: string) => string>> = {
   grow: (recorded) => {
     const copies = ["ca.crt", "m3-admin.pem", "m3-backup.pem", "m3.crt", "m3.key", "revoked.crl"];
     const removals = copies.map((name) => `= removed /m1/ca/members/m3/pki/${name}\n`).join("");
-    return recorded.replace(/= MemberPromote m3\n(?== wrote \/m1\/etcd.conf\n.*https:)/, `$&${removals}`);
+    const promotion = /(= MemberPromote m3\n)(= wrote \/m1\/etcd.conf\n.*https:.*\n.*\n)/;
+    return recorded.replace(promotion, `$1${removals}$2= removed /m1/out/m3.join\n`);
   },
   move: (recorded) =>
-    recorded.replace(
-      /^Move 1 of 2 .*?its new address\n/ms,
-      "$&Note: with 2 voting members, writes are blocked during each restart\n",
-    ),
+    recorded
+      .replace(
+        /^Move 1 of 2 .*?its new address\n/ms,
+        "$&Note: with 2 voting members, writes are blocked during each restart\n",
+      )
+      .replace("= MemberUpdate m3 https://127.97.0.13:2380\n", "$&= removed /m1/out/m3.join\n"),
+  remove: (recorded) =>
+    recorded
+      .replace("= exit: killed\n= MemberRemove m3\n", "$&= wrote /m1/etcd.conf.revoking\n")
+      .replace("= wrote /m1/pki/revoked.crl\n", "= removed /m1/etcd.conf.revoking\n$&"),
+  recover: (recorded) => recorded.replace(/= wrote \/m1\/out\/m2.join\n.*"isSecure":true.*\n/, ""),
 };
 
 for (const command of commands) {
   test(`${command} prints and does what it did in release 1.3`, async () => {
     const correct = corrections[command] ?? String;
-    assert.equal(await transcribe(command), correct(readFileSync(recordingOf(command), "utf8")));
+    const recorded = readFileSync(recordingOf(command), "utf8").replaceAll(
+      "If it may be compromised, run",
+      "Unless you erase it, only a new CA ends its access:",
+    );
+    assert.equal(await transcribe(command), correct(recorded));
   });
 }

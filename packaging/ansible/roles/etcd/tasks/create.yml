@@ -22,9 +22,3 @@
     state: started
     enabled: true
   when: etcd_has_commands and inventory_hostname == etcd_survey.coordinator
-
-# init issues it for an operator's own machine. Root on a member's host has the admin identity.
-- name: Discard the client certificate of root
-  ansible.builtin.shell: etcdctl certs revoke root && rm -r /etc/etcd/ca/clients/root
-  changed_when: true
-  when: etcd_has_commands and inventory_hostname == etcd_survey.coordinator
