@@ -23,12 +23,23 @@ async function restart(host: Host, { kills = false } = {}) {
   assert.ok(await host.log.shows(/ready to (serve|forward)/, { ...hangTimeout, from }), host.log.tail);
 }
 
+/** A proxy that serves the network without TLS gets a certificate only with --tls=false. */
+async function checkExposedProxy(proxy: Host, useFile: readonly string[]) {
+  const original = readFileSync(proxy.at("etcd.conf"), "utf8");
+  writeFileSync(proxy.at("etcd.conf"), `${original}ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:${proxy.ports.peer}\n`);
+  await proxy.refuses(useFile, /any host reach the cluster at http:\/\/0\.0\.0\.0.*--expose.*--tls=false/);
+  assert.match(await proxy.ctl(...useFile, "--tls=false", "--dry-run"), /stays open to clients without TLS/);
+  writeFileSync(proxy.at("etcd.conf"), original);
+}
+
 async function prepare(t: TestContext, size: number) {
   const site = await Site.create(t, { isPlain: true, size });
   const first = site.members[0]!;
   const ssh = await restartCommand(t, async (name) => {
     const host = [...site.members, site.proxy].find((one) => one.name === name)!;
-    await host.ctl("init", "--from", first.at(`${name}.join`), "--yes");
+    const useFile = ["init", "--from", first.at(`${name}.join`), "--yes"];
+    if (host === site.proxy) await checkExposedProxy(host, useFile);
+    await host.ctl(...useFile);
     await restart(host);
   });
   const local = await restartCommand(t, () => restart(first));

@@ -29,8 +29,13 @@ import { addTlsUrls, requireTlsUrls } from "./tls-settings.ts";
 /** The other members should already be healthy. */
 const healthCheckMs = 15_000;
 
+interface TlsFileOptions extends LocalOptions {
+  /** Whether --tls=false is given. */
+  readonly allowsPlain: boolean;
+}
+
 /** @throws {AdminError} */
-export async function planTlsFromFile(file: TlsJoinFile, options: LocalOptions): Promise<Task> {
+export async function planTlsFromFile(file: TlsJoinFile, options: TlsFileOptions): Promise<Task> {
   const { name, change } = file;
   const settings = await readMemberSettings(options.settingsFile);
   if (change === "proxy") return planProxy(file, settings, options);
@@ -145,7 +150,7 @@ async function planCertificates(
   return { steps: [{ text, run: () => installCertificates(directory, certificates) }], renews };
 }
 
-async function planProxy(file: TlsJoinFile, settings: Settings, options: LocalOptions): Promise<Task> {
+async function planProxy(file: TlsJoinFile, settings: Settings, options: TlsFileOptions): Promise<Task> {
   const { name, endpoints } = file;
   const { env, settingsFile } = options;
   const ownName = settings.name === "default" ? hostname() : settings.name;
@@ -159,6 +164,12 @@ async function planProxy(file: TlsJoinFile, settings: Settings, options: LocalOp
       `${name} has a certificate of its own: set it up again with etcdctl cluster add-proxy --expose`,
     );
   }
+  const open = plainListeners({ ...settings, listenPeerUrls: [] }).map(({ url }) => url);
+  if (open.length > 0 && !options.allowsPlain) {
+    const reason = `with a certificate, ${name} would let any host reach the cluster at ${open.join(", ")} without TLS`;
+    const advice = "set it up again with etcdctl cluster add-proxy --expose, or accept this with --tls=false";
+    throw new AdminError(`${reason}: ${advice}`);
+  }
   const { steps, renews } = await planCertificates(file, options);
   const changes = new Map([
     ["ETCD_NAME", name],
@@ -171,8 +182,8 @@ async function planProxy(file: TlsJoinFile, settings: Settings, options: LocalOp
     text: `write ${config.path}`,
     run: () => config.write({ keepsOldAt: options.now() }).then(() => undefined),
   };
-  const notes = plainListeners({ ...settings, listenPeerUrls: [] }).map(
-    ({ url }) => `${url} stays open to clients without TLS, until you use a file of etcdctl cluster add-proxy --expose`,
+  const notes = open.map(
+    (url) => `${url} stays open to clients without TLS, until you use a file of etcdctl cluster add-proxy --expose`,
   );
   const titles = { title: `Move the proxy ${name} to TLS`, done: `the proxy ${name} already uses TLS` };
   const all = config.changed.length === 0 ? steps : [...steps, write];

@@ -37,7 +37,8 @@ async function initFromFile(invocation: CliInvocation): Promise<void> {
   const file = await readJoinFile(flags.text("from"));
   if (flags.text("file") === "-") throw badArguments("--from needs a settings file to write, not -");
   const options = readSetupOptions(invocation, file.format === 2 && file.isRecommended === true);
-  if (file.format === 3) return confirmAndRun(invocation, await planTlsFromFile(file, options));
+  const allowsPlain = flags.isGiven("tls") && !flags.bool("tls");
+  if (file.format === 3) return confirmAndRun(invocation, await planTlsFromFile(file, { ...options, allowsPlain }));
   const own = await findOwnSettings(flags, file.name);
   const dataDir = flags.isGiven("data-dir") ? flags.text("data-dir") : (own?.dataDir ?? file.dataDir);
   const placed = { ...file, dataDir };
