@@ -11,7 +11,9 @@ import { filesIn, type HolderFiles } from "../certs/holder-files.ts";
 import { normalizeHost } from "../certs/host-names.ts";
 import { certificateDirectory, describeHost, readMemberSettings } from "../certs/host-settings.ts";
 import { identityFile } from "../certs/identity-files.ts";
+import { describeLeftBehind } from "../certs/left-behind.ts";
 import { loadMachineId } from "../certs/machine-id.ts";
+import { listMachines, unknownUsage } from "../certs/machines.ts";
 import { type CertPaths, describeCaPlace, locateCa } from "../certs/paths.ts";
 import { defaultDays } from "../certs/signing.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
@@ -24,7 +26,7 @@ export interface TlsSetup {
   readonly credentials: string;
   /** Commands that copy files to the other machines, by name. */
   readonly copyCommands: ReadonlyMap<string, string>;
-  /** Where a new cluster's CA is. */
+  /** Where a new cluster's CA is, and what it has revoked. */
   readonly caNote: string | undefined;
 }
 
@@ -44,6 +46,9 @@ export async function secureNewCluster(config: MachineConfig, options: NewCluste
   await checkRecipients(holders, { ...options, host });
   const ca = await Ca.open(await locateCa(options), { now, ifMissing: "create" });
   try {
+    const traces = [host.files.caBundle[0]!, host.files.pairs[0]!.cert, join(host.settings.dataDir, "member")];
+    const isBlank = !(await Promise.all(traces.map(pathExists))).includes(true);
+    const revoked = isBlank ? await revokeFormerCluster(ca) : [];
     const distributor = await Distributor.begin(ca, options, host);
     const copyCommands = new Map<string, string>();
     for (const holder of holders) {
@@ -59,10 +64,28 @@ export async function secureNewCluster(config: MachineConfig, options: NewCluste
     }
     const [admin] = distributor.identitiesOf({ name: host.name, kind: "member" });
     const credentials = formatCredentials({ caBundle: host.files.caBundle, pairs: [admin!.files] });
-    return { credentials, copyCommands, caNote: `The CA is in ${ca.path}: ${describeCaPlace(ca.place)}` };
+    const caNote = [`The CA is in ${ca.path}: ${describeCaPlace(ca.place)}`, ...revoked].join("\n");
+    return { credentials, copyCommands, caNote };
   } finally {
     ca.close();
   }
+}
+
+/**
+ * A shared CA with which members have run, on a machine without certificates and data, comes from the backup of a lost
+ * cluster. If any of those members still run, they keep working: the new ones refuse all connections with them, and so
+ * never send them the revocation.
+ * @returns lines for the operator
+ */
+async function revokeFormerCluster(ca: Ca): Promise<string[]> {
+  const members = listMachines(ca.state, unknownUsage).filter(({ kind }) => kind === "member");
+  if (!ca.place.isShared || !members.some(({ isConfirmed }) => isConfirmed)) return [];
+  const lines: string[] = [];
+  for (const { id } of members.filter(({ state }) => state !== "revoked")) {
+    lines.push(`Revoked all certificates of the former machine ${id}`, ...describeLeftBehind(ca.state, id));
+    await ca.revoke(id);
+  }
+  return lines;
 }
 
 async function writeConf(path: string, text: string): Promise<void> {

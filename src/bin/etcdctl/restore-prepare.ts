@@ -41,9 +41,5 @@ export async function prepareMachine(invocation: CliInvocation): Promise<void> {
   print("restore", "--latest", ...passed("identity", "file", "directory"));
   info("And, while that waits, each of the others:");
   print("restore", "--like", name);
-  if (found.caState !== undefined) {
-    info("When all members run, revoke the lost machines:");
-    print("certs", "revoke", "--lost", ...passed("file", "ca-dir"));
-  }
   finish(before === "none", { initArguments: init });
 }

@@ -132,20 +132,13 @@ test("three new machines, the bucket and the key are enough", async (t) => {
     hashes,
   );
 
-  assert.match(prepared, /etcdctl certs revoke --lost --file /);
   const certs = (...args: readonly string[]) => site.run("certs", ...args, "--file", site.at("m1", "etcd.conf"));
   const readAs = async (admin: string) => {
     const own = ["--cacert", fileOf("ca.crt"), "--cert", admin, "--key", admin];
     return (await site.operator.run("--endpoints", site.endpoints[1]!, ...own, "get", "a")).exit === 0;
   };
-  assert.ok(await readAs(old.at("m3", "pki/m3-admin.pem")));
-  assert.match(await certs("show"), /^ {2}m3\/\w+ {2}member, current.*\n {2}m3\/\w+ {2}member, lost/m);
-  assert.equal((await certs("revoke", "--lost")).match(/^Revoked all/gm)?.length, 3);
-  await eventually(
-    "a lost machine is rejected",
-    async () => !(await readAs(old.at("m3", "pki/m3-admin.pem"))),
-    hangTimeout,
-  );
+  for (const name of names) assert.ok(!(await readAs(old.at(name, `pki/${name}-admin.pem`))), `the lost ${name}`);
+  assert.match(await certs("show"), /^ {2}m3\/\w+ {2}member, current.*\n {2}m3\/\w+ {2}member, revoked/m);
   for (const name of names) assert.ok(await readAs(site.at(name, `pki/${name}-admin.pem`)), name);
 
   const third = record(site);

@@ -182,6 +182,30 @@ test("a cluster on the network gets certificates for all machines, and settings 
   assert.match(again.stdout, /put .*m2\.conf on m2 .*\n {2}tar -cC \S+ pki \| ssh/);
 });
 
+test("a new cluster revokes the members of a CA from a backup, unless this machine may be one of them", async (t) => {
+  const setUp = async (path: string, ...flags: string[]) => {
+    const place = ["--file", join(path, "etcd.conf"), "--data-dir", join(path, "data"), "--skip-check"];
+    const { exitCode, stdout, stderr } = await init(["--cluster", three, "--name", "m1", ...place, ...flags]);
+    assert.equal(exitCode, 0, stderr);
+    return stdout.match(/^Revoked all/gm)?.length ?? 0;
+  };
+  const old = directory(t);
+  await setUp(old);
+  const unused = readFileSync(join(old, "pki/authority.json"), "utf8");
+  const used = unused.replace('"machineId"', '"confirmedStep":0,$&');
+  const withCa = (text: string, path = directory(t)) => {
+    mkdirSync(join(path, "pki"), { recursive: true });
+    writeFileSync(join(path, "pki/authority.json"), text, { mode: 0o600 });
+    return path;
+  };
+  assert.equal(await setUp(withCa(used)), 3);
+  assert.equal(await setUp(withCa(unused)), 0);
+  assert.equal(await setUp(withCa(used, old), "--force", "--recommended"), 0);
+  const survivor = withCa(used);
+  mkdirSync(join(survivor, "data/member"), { recursive: true });
+  assert.equal(await setUp(survivor, "--force"), 0);
+});
+
 test("a member joins over TLS once it has its certificate", async (t) => {
   const path = directory(t);
   const place = ["--name", "m4", "--address", "10.0.0.4", "--file", join(path, "etcd.conf")];
