@@ -96,8 +96,8 @@ function newestFirst(a: Issued, b: Issued): number {
 
 /**
  * Moves each record to `issued` or `expired`. The clock may be ahead, so an expired record can return, and it is
- * dropped only once its CA is retired or `pastMs` is beyond its end. A record that is the only evidence of a revocation
- * stays as long as its CA is trusted.
+ * dropped only once its CA is retired or `pastMs` is beyond its end. A certificate without a machine ID can be revoked
+ * only through its record, so that stays as long as its CA is trusted.
  */
 export function sortByExpiry(
   state: CaState,
@@ -108,8 +108,7 @@ export function sortByExpiry(
   const { issued = [], ended = [] } = Object.groupBy(all, ({ to }) => (Date.parse(to) > nowMs ? "issued" : "ended"));
   const retired = new Set(ended.length === 0 ? [] : state.past.map((pem) => new X509Certificate(pem).serialNumber));
   const expired = ended.filter(
-    ({ issuer, to, revokedAt, machineId }) =>
-      !retired.has(issuer) && (Date.parse(to) > pastMs || (revokedAt !== undefined && machineId === undefined)),
+    ({ issuer, to, machineId }) => !retired.has(issuer) && (Date.parse(to) > pastMs || machineId === undefined),
   );
   return applyRevocations({ ...rest, issued, ...(expired.length > 0 && { expired }) });
 }

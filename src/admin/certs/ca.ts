@@ -27,7 +27,7 @@ export type HolderRecord = Issued & { readonly kind: HolderKind };
 
 interface OpenOptions {
   readonly now: Date;
-  /** A time that has passed even if `now` is wrong. Records that ended before it are dropped. @default 0 */
+  /** A time that has passed even if `now` is wrong. Machines' records that ended before it are dropped. @default 0 */
   readonly pastMs?: number;
   /** What to do if there is no CA yet: create one, or start from a copy. @default fail */
   readonly ifMissing?: "create" | CaState | undefined;

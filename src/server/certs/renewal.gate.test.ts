@@ -276,16 +276,21 @@ test("a clock that is wrong for days undoes no revocation, and leaves other clie
   }
 });
 
-test("the CA's records do not grow over its lifetime, and a revocation ends with it", async (t) => {
+test("a machine's records do not grow over the CA's lifetime, and those of clients end with it", async (t) => {
   const { time, clock, local, renew } = await createMember(t);
   await local.use((ca) => ca.issue({ name: "alice", kind: "client", hosts: [] }, dayMs).then(() => ca.revoke("alice")));
+  // The clock may have been wrong all the time, so a client that is not revoked has to stay revocable.
+  await local.use((ca) => ca.issue({ name: "bob", kind: "client", hosts: [] }, dayMs));
   const listNames = () => listRecords(local.last!.state).map(({ name }) => name);
   for (let renewal = 0; renewal < 20; renewal++) {
     time.nowMs += 25 * dayMs;
     await clock.advance(25 * dayMs);
     assert.ok((await renew(true)).renewed);
-    assert.ok(listNames().length <= 10 && listNames().includes("alice"), listNames().join());
+    assert.ok(
+      listNames().length <= 12 && ["alice", "bob"].every((name) => listNames().includes(name)),
+      listNames().join(),
+    );
   }
   for (const step of ["introduceNext", "useNext", "dropFormer"] as const) await local.use((ca) => ca[step]());
-  assert.ok(!listNames().includes("alice"));
+  assert.doesNotMatch(listNames().join(), /alice|bob/);
 });
