@@ -20,6 +20,8 @@ export interface HostState {
   readonly runsUpstream?: boolean;
   /** Whether all client URLs of that member have TLS. */
   readonly requiresTls?: boolean;
+  /** Whether all its peer listeners require a certificate. */
+  readonly verifiesPeers?: boolean;
   /** Null for a settings file that no unit reads. */
   readonly service: ServiceState | null;
 }
@@ -47,6 +49,8 @@ export async function inspectHost(settingsFile: string): Promise<HostState> {
       isUpstream: state.startsWith("upstream"),
       runsUpstream: state === "upstream in use",
       requiresTls,
+      verifiesPeers:
+        settings.peerTrustedCaFile !== "" && settings.listenPeerUrls.every(({ scheme }) => scheme !== "http"),
       ...(await readDataIds(dataDir, settingsFile)),
       service,
     };

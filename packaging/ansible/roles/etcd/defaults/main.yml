@@ -37,7 +37,7 @@ etcd_adopt: false
 # Consents to the drop-ins with which "etcdctl cluster convert" gives a unit more rights.
 etcd_loosen_sandbox: false
 
-# Opens the two ports on a member's host, if firewalld runs there.
+# Opens the client port on a member's host, if firewalld runs there, and the peer port if it requires certificates.
 etcd_firewalld: false
 
 # For a cluster without TLS: "start" adds TLS, and "finish" also shuts out the clients that do not use it.

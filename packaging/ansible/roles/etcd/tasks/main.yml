@@ -17,12 +17,12 @@
   ansible.builtin.import_tasks: install.yml
   when: etcd_package | length > 0
 
+- name: Find out what each host is
+  ansible.builtin.import_tasks: survey.yml
+
 - name: Open the members' ports
   ansible.builtin.include_tasks: firewalld.yml
   when: etcd_firewalld | bool and etcd_wanted_role == 'member'
-
-- name: Find out what each host is
-  ansible.builtin.import_tasks: survey.yml
 
 - name: Manage the cluster
   module_defaults:

@@ -28,6 +28,7 @@
       wanted: "{{ etcd_wanted_role }}"
       role: "{{ etcd_found.role | default('unknown') }}"
       has_data: "{{ etcd_found.hasData | default(false) }}"
+      verifies_peers: "{{ etcd_found.verifiesPeers | default(false) }}"
       is_upstream: "{{ etcd_found.isUpstream | default(false) }}"
       runs_upstream: "{{ etcd_found.runsUpstream | default(false) }}"
       is_running: "{{ etcd_found.service.isRunning | default(false) }}"
