@@ -187,6 +187,7 @@ export const doctorMeanings = {
   "leader-mismatch": "Members report different leaders",
   "cors-allows-all": "`--cors` is `*`, so web pages of all sites can send requests to the server",
   "login-required": "Some checks were skipped, because they need a user with the role `root`",
+  "machine-lost": "The member of `machineId` was removed, but the machine is not revoked",
   "member-unstarted": "`memberId` at `peerUrls` was added but never started",
   "members-not-queried": "`skipped` of the `members` were not queried",
   "metrics-unavailable": "The client URL serves no metrics",

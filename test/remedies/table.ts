@@ -69,6 +69,7 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "leader-mismatch": noCommand,
   "cors-allows-all": noCommand,
   "login-required": noCommand,
+  "machine-lost": testedIn("remedies/removed-member.test.ts"),
   "member-cloned": testedIn(members),
   "member-unstarted": testedIn(members),
   "members-not-queried": noCommand,

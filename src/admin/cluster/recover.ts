@@ -74,9 +74,13 @@ export function planRecovery(seen: RecoverObservation, options: RecoverOptions):
   const lost = members.filter((member) => !isKept(member));
   const next = { ...buildRecoveryState(kept, own, dataDir), removed: lost.map(({ name }) => name) };
   const shown = lost.map((member) => member.shown).join(", ");
+  const isRevokedByHand = settings.certFile !== "" && known(seen.machineId) === undefined;
   return {
     title,
-    notes: [`these members are permanently removed; never restart them with their old data: ${shown}`],
+    notes: [
+      `these members are permanently removed; never restart them with their old data: ${shown}`,
+      ...(isRevokedByHand ? ["the CA is not shared, so this does not revoke their certificates"] : []),
+    ],
     steps: [{ kind: "force-new-cluster", member: own, settings }, ...planRejoining(seen, next, options)],
     progress: { path, text: JSON.stringify(next) },
   };

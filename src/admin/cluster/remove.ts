@@ -67,10 +67,14 @@ export function planRemoval(seen: RemovalObservation, options: RemoveOptions): P
   const text = ids.length === 0 ? undefined : JSON.stringify(ids);
   const selection = `${isInverted ? "besides" : "named"} ${names.join(", ")}`;
   const nothing = `the cluster has no ${isDeadOnly ? "dead " : ""}member or certificate ${selection}`;
+  const isSecure = members.some(({ clientUrls }) => clientUrls.some((url) => url.startsWith("https:")));
   const resumed = "Complete the revocation of an earlier removal";
   return {
     title: removed.length > 0 ? `Remove ${removed.join(", ")} from the cluster` : ids.length > 0 ? resumed : nothing,
-    notes: [...describeLeftovers(present, machines), ...(leaving.length > 0 ? describeTolerance(staying) : [])],
+    notes: [
+      ...describeLeftovers(present, machines, isSecure),
+      ...(leaving.length > 0 ? describeTolerance(staying) : []),
+    ],
     steps: [
       ...leaving.map((member) => toRemoval(member, isDeadOnly)),
       ...(machines.length === 0 ? [] : [{ kind: "revoke-machines", ids } as const]),
@@ -93,11 +97,17 @@ function checkRemoval(leaving: readonly MemberReport[], staying: readonly Member
   throw new AdminError(`the cluster needs ${running.name} while ${down.shown} is down: start or remove that one first`);
 }
 
-function describeLeftovers(present: readonly { readonly name: string }[], machines: readonly Machine[]): string[] {
+function describeLeftovers(
+  present: readonly { readonly name: string }[],
+  machines: readonly Machine[],
+  isSecure: boolean,
+): string[] {
   return present.map(({ name }) => {
     const advice = `on ${name}, run systemctl disable --now etcd; its files stay there`;
     const isRevoked = machines.some((machine) => machine.name === name);
-    return isRevoked ? advice : `${advice}. It can still connect: this machine has no CA with its certificate`;
+    if (isRevoked) return advice;
+    const remedy = isSecure ? `; on the machine with the CA, run etcdctl certs revoke ${name}` : "";
+    return `${advice}. It can still connect: this machine has no CA with its certificate${remedy}`;
   });
 }
 

@@ -154,6 +154,11 @@ export const doctorCatalog = {
     remedy:
       "before the next restart, correct the setting, or the member's URLs with etcdctl member update ID --peer-urls URLS",
   }),
+  "machine-lost": (p: { machineId: string }) => ({
+    severity: "warning",
+    text: "its member was removed, but its certificates still give access as root",
+    remedy: `run etcdctl certs revoke ${p.machineId}`,
+  }),
   "tls-verification-disabled": () => ({
     severity: "warning",
     text: "server certificates are not verified (--insecure-skip-tls-verify): anyone can impersonate a server",

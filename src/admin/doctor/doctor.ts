@@ -3,6 +3,7 @@ import { type ClientTls, examineServer, examineSettings } from "./examine.ts";
 import { type BackupCheck, examineBackups } from "./examine-backups.ts";
 import { examineCluster } from "./examine-cluster.ts";
 import { examineHost, type LocalHost } from "./examine-host.ts";
+import { examineMachines } from "./examine-machines.ts";
 import { examineRecorder } from "./examine-recorder.ts";
 import { type ClusterFacts, isMember } from "./facts.ts";
 import { type GatherOptions, gatherFacts } from "./gather-facts.ts";
@@ -24,6 +25,7 @@ export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
   return sortBySeverity([
     ...remote.map((found) => addMemberName(found, facts)),
     ...(host === undefined ? [] : await examineHost(host, { facts, remote })),
+    ...(host === undefined ? [] : await examineMachines(host.file, facts)),
     ...(clientTls === undefined ? [] : await examineSettings(clientTls, facts.now)),
     ...(backups === undefined ? [] : await examineBackups(backups, facts.now)),
     ...(backups === undefined ? [] : await examineRecorder(backups, { now: options.now() })),

@@ -127,6 +127,10 @@ const translations: Translations = {
     text: `${p.setting} 为 ${p.urls.join()}，但其他成员连接的是 ${p.listed.join()}`,
     remedy: "请在下次重启前修正该设置，或用 etcdctl member update ID --peer-urls URLS 修正该成员的地址",
   }),
+  "machine-lost": (p) => ({
+    text: "该机器的成员已被移除，但其证书仍可以 root 身份访问",
+    remedy: `请运行 etcdctl certs revoke ${p.machineId}`,
+  }),
   "peer-urls-dead": (p) => ({
     text: `无法与 ${p.peers.join("、")} 的某个对等地址建立新连接`,
     remedy:
