@@ -109,7 +109,7 @@ export class Distributor {
       if (holder.kind !== "client") return this.copyCommand(holder, ["pki"]);
       const { name } = holder;
       const flags = `--cacert ca.crt --cert ${name}.crt --key ${name}.key`;
-      return `copy ${this.directoryOf(holder)} to ${name}    (etcdctl ${flags})`;
+      return `copy ${this.directoryOf(holder)} to ${name}, and delete it here    (etcdctl ${flags})`;
     });
   }
 

@@ -68,7 +68,7 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   if (file.moved !== undefined) {
     if (isSetUp && written.length === 0 && (await isMoveRecorded(file, tls)))
       return { title: done, notes: [], steps: [] };
-    const steps = [...written, ...(await offlineMoveSteps(options, file, []))];
+    const steps = [...written, ...(await offlineMoveSteps(options, file))];
     return { title: `Bring ${name} back at ${address}`, notes: [], steps };
   }
   if (file.movedCluster !== undefined) {

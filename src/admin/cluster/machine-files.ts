@@ -1,6 +1,7 @@
 // Where the files for other machines are, and what to do with them there.
 
 import { join } from "node:path";
+import { shellQuote } from "../../platform/base/index.ts";
 import type { AddMember } from "./actions/add-member.ts";
 import { formatPeerUrl, type JoinFile } from "./join-file.ts";
 import type { JoinFileOptions } from "./options.ts";
@@ -12,14 +13,15 @@ export function pathOf(
   return join(outDirectory, `${name}.join`);
 }
 
-/** Instructions for the operator. */
+/** Instructions for the operator, which leave no copy of the file, since it may have private keys. */
 export function joinInstructions(
   options: Pick<JoinFileOptions, "outDirectory">,
   file: Pick<JoinFile, "name" | "address">,
 ): readonly string[] {
+  const path = shellQuote(pathOf(options, file));
   return [
-    `now run: scp ${pathOf(options, file)} root@${file.address}:`,
-    `and on ${file.name}: etcdctl init --from ${file.name}.join`,
+    `now run: scp ${path} root@${file.address}: && rm ${path}`,
+    `and on ${file.name}: etcdctl init --from ${file.name}.join && rm ${file.name}.join`,
   ];
 }
 

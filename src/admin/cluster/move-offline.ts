@@ -30,7 +30,7 @@ import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, startLocalMember } from "./local-member.ts";
-import { certifyOwnAddress } from "./machine-certificates.ts";
+import { certifyOwnAddress, deleteCopies } from "./machine-certificates.ts";
 import { joinInstructions } from "./machine-files.ts";
 import { buildMoves, type Destination, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
@@ -65,7 +65,7 @@ export async function planOfflineMove(options: JoinFileOptions & Destination): P
       ...(others.length === 0
         ? []
         : [await writeJoinFilesStep({ ...options, files: others, hasOwn: false }, { options })]),
-      ...(await offlineMoveSteps(options, own, remoteInstructions(options, others))),
+      ...(await offlineMoveSteps(options, own, { advice: remoteInstructions(options, others), others })),
     ],
   };
 }
@@ -154,7 +154,7 @@ function stayingNotes(members: readonly ClusterMember[], hosts: readonly Host[])
 export async function offlineMoveSteps(
   options: LocalOptions,
   file: JoinFile,
-  advice: readonly string[],
+  { advice = [], others = [] }: { readonly advice?: readonly string[]; readonly others?: readonly JoinFile[] } = {},
 ): Promise<Step[]> {
   const { settingsFile, waitMs } = options;
   const plan = toJoinPlan(file, settingsFile);
@@ -181,7 +181,10 @@ export async function offlineMoveSteps(
       text: "wait for a quorum to commit the new addresses",
       async run(reporter) {
         for (const line of advice) reporter.info(line);
-        return waitForQuorum(file, tlsOfMember(plan), waitMs);
+        const outcome = await waitForQuorum(file, tlsOfMember(plan), waitMs);
+        // No later run writes the join files again. They stay, since a machine outside the quorum may need its own.
+        for (const { name } of others) await deleteCopies(options, { name });
+        return outcome;
       },
     },
   ];

@@ -29,10 +29,9 @@ const corrections: Readonly<Record<string, (recorded: string) => string>> = {
 for (const command of commands) {
   test(`${command} prints and does what it did in release 1.3`, async () => {
     const correct = corrections[command] ?? String;
-    const recorded = readFileSync(recordingOf(command), "utf8").replaceAll(
-      "If it may be compromised, run",
-      "Unless you erase it, only a new CA ends its access:",
-    );
+    const recorded = readFileSync(recordingOf(command), "utf8")
+      .replaceAll("If it may be compromised, run", "Unless you erase it, only a new CA ends its access:")
+      .replace(/(?:now run: scp|and on \S+ etcdctl init --from) (\S+).*/g, "$& && rm $1");
     assert.equal(await transcribe(command), correct(recorded));
   });
 }
