@@ -118,7 +118,7 @@ test("a proxy whose clock is ahead renews once, and is revoked by a CA that does
   assert.equal(issued.filter(({ name }) => name === "p1").length, 2);
 
   writeFileSync(m1.at("pki/authority.json"), backup);
-  await m1.ctl("certs", "revoke", "p1");
+  assert.match((await m1.tryCtl(["certs", "revoke", "p1"])).stderr, /not in effect yet: m1 is not running/);
   m1.start();
   await site.waitUntilHealthy();
   proxy.start();

@@ -61,10 +61,12 @@ test("members swap addresses while all are down, interrupted after every change"
   for (const [wrong, text] of [
     [`m1=${second}`, /two members would be at http/],
     [`m3=${spareLoopbackHost}`, /the list has no address for m1/],
-    [`m1=192.0.2.1`, /the new address of m1, 192.0.2.1, is not an address of this machine/],
+    [`m1=192.0.2.1`, /m1 listens on localhost without TLS/],
+    [`m1=192.0.2.1 --tls=false`, /the new address of m1, 192.0.2.1, is not an address of this machine/],
     [`m4=${first}`, /there is no member m4: the members are m\d, m\d, m\d/],
   ] as const) {
-    const { exit, stderr } = await operator.run(...moveOn("m1", wrong));
+    const [list, ...flags] = wrong.split(" ");
+    const { exit, stderr } = await operator.run(...moveOn("m1", list!), ...flags);
     assert.match(stderr, text);
     assert.notEqual(exit, 0);
   }
