@@ -1,6 +1,7 @@
 // Carries out a `RestorePlan`. It builds the restored data next to the data in use, and then swaps the two.
 import { rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
+import { raisedAbove } from "../../platform/base/index.ts";
 import { actAs, findOwner } from "../../platform/host/index.ts";
 import type { RestoredPoint } from "../../store/datadir/index.ts";
 import type { OperationClock, StoreLog } from "../backup/operation.ts";
@@ -279,14 +280,4 @@ function checkRaiseTo(raiseTo: number, revision: number): number | undefined {
   if (raiseTo === 0) return undefined;
   if (raiseTo > revision) return raiseTo;
   throw invalidArgument(`--raise-to must be above the restored revision ${revision}: ${raiseTo}`);
-}
-
-const raiseStep = 1_000_000_000;
-
-/**
- * A revision far above all known ones. Rounded to a multiple of the step, so that members restored at different times
- * agree.
- */
-function raisedAbove(highest: number): number {
-  return Math.ceil((highest + raiseStep / 2) / raiseStep) * raiseStep;
 }
