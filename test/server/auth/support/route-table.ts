@@ -1,6 +1,6 @@
 // Every HTTP route of every port, with the status for a caller without a user while authentication is enabled. A user
 // without roles gets the same, unless a second status is given. Routes below /v3/ follow from the gRPC methods.
-export type Row = readonly [request: string, anonymous: number, withoutRoles?: number];
+type Row = readonly [request: string, anonymous: number, withoutRoles?: number];
 
 const monitoring: Row[] = [
   ["GET /health", 200],
