@@ -38,7 +38,7 @@ test("a command that refuses has changed no file", async (t) => {
   await t.test("certs", async () => {
     await m1.refuses(["certs", "issue", "client", "bob", "m2"], /already a member/);
     await m1.refuses(["certs", "issue", "member", `m4=${absent}`, `alice=${absent}`], /already a client/);
-    await m1.refuses(["certs", "issue", "client", "app", "--days", "0"], /--days/);
+    await m1.refuses(["certs", "issue", "prometheus", "--days", "0"], /--days/);
     await m1.refuses(["certs", "renew", "alice", "nobody"], /no valid certificate/);
     await m1.refuses(["certs", "revoke", "alice", "m2"], /current member/);
     writeFileSync(m1.at("ca/clients/alice/alice.crt"), "replaced");

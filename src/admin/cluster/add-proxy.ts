@@ -38,8 +38,6 @@ interface AddProxyOptions
   readonly isExposed: boolean;
   /** The user of local calls without a token. */
   readonly hostUser: string | undefined;
-  /** Whether hosts may get their user before authentication is enabled, which spares their programs an outage. */
-  readonly allowsNoAuth: boolean;
 }
 
 /** @throws {AdminError} */
@@ -69,7 +67,7 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   const notes =
     hostUser === undefined
       ? ["every account on such a host can use its proxy; only authentication limits what it may do"]
-      : await checkHostUser(access, hostUser, options);
+      : await checkHostUser(access, { hostUser, isExposed });
   const ca = isSecure ? await new CaFile(await locateCa(options)).read() : undefined;
   const names = new Set(hosts.map(({ name }) => name));
   const existing = (ca ? listMachines(ca, unknownUsage) : []).filter(
@@ -120,8 +118,7 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
 /** @returns notes for the plan @throws {AdminError} */
 async function checkHostUser(
   access: ClusterAccess,
-  name: string,
-  { isExposed, allowsNoAuth }: AddProxyOptions,
+  { hostUser: name, isExposed }: { readonly hostUser: string; readonly isExposed: boolean },
 ): Promise<string[]> {
   if (isExposed) throw invalidArgument(`--host-user cannot be combined with --expose: other machines would be ${name}`);
   if (findHostUser([formatHostUserSan(name)]) !== name)
@@ -133,18 +130,8 @@ async function checkHostUser(
   });
   if (name === "root" || user?.roles.includes("root"))
     throw invalidArgument(`--host-user ${name} must not be root or have the role root: choose another user`);
-  const { enabled } = await access.call(
-    services["etcdserverpb.Auth"].AuthStatus,
-    etcdserverpb.AuthStatusRequest.create(),
-  );
-  if (!enabled && !allowsNoAuth) {
-    const advice = "enable it first, or add --allow-no-auth if you enable it afterwards";
-    throw new AdminError(
-      `authentication is disabled, so the host would have all keys, not those of ${name}: ${advice}`,
-    );
-  }
   return [
-    `every account on such a host ${enabled ? "" : "has all keys until authentication is enabled, and then "}acts as ${name}`,
+    `every account on such a host acts as ${name} while authentication is enabled, and has full access otherwise`,
     ...(user ? [] : [`the user ${name} does not exist yet: etcdctl user add ${name} --no-password`]),
   ];
 }

@@ -8,6 +8,7 @@ import { describeCaPlace } from "../../admin/certs/paths.ts";
 import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
 import type { Reporter } from "../../admin/reporter.ts";
 import { MachineConfig } from "../../admin/settings/machine-config.ts";
+import { formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
 import { formatFinding, shellQuote } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -125,6 +126,28 @@ export async function issueClients(invocation: CliInvocation): Promise<void> {
     for (const name of args) await manager.issue({ name, kind: "client", hosts: [], days: flags.number("days") });
     return [];
   });
+}
+
+export async function issuePrometheus(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArguments("certs issue prometheus command accepts no arguments");
+  await withTrustedCa(invocation, async (manager) => {
+    await manager.issue({ name: "prometheus", kind: "client", hosts: [], days: flags.number("days") });
+    const lines = [
+      "add to prometheus.yml, with the paths where Prometheus can read the files:",
+      "- job_name: etcd",
+      "  scheme: https",
+      "  tls_config: { ca_file: ca.crt, cert_file: prometheus.crt, key_file: prometheus.key }",
+      `  static_configs: [{ targets: [${scrapeTargets(manager).join(", ")}] }]`,
+    ];
+    return [lines.join("\n      ")];
+  });
+}
+
+function scrapeTargets({ host, ca }: CertManager): string[] {
+  const port = parseDialAddress(host?.clientUrls[0] ?? "")?.port ?? 2379;
+  const members = ca.holders.filter(({ kind }) => kind === "member");
+  return members.map(({ hosts }) => `"${formatHostPort(hosts[0]!, port)}"`);
 }
 
 export async function renew(invocation: CliInvocation): Promise<void> {

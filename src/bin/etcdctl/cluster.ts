@@ -78,7 +78,6 @@ export async function addProxy(invocation: CliInvocation): Promise<void> {
     isRecommended: flags.bool("recommended"),
     isExposed: flags.bool("expose"),
     hostUser: flags.text("host-user") || undefined,
-    allowsNoAuth: flags.bool("allow-no-auth"),
   });
   await confirmAndRun(invocation, task);
 }

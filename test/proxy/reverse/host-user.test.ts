@@ -211,18 +211,6 @@ test("a certificate's user works through a proxy and over JSON", async (t) => {
     assert.equal(JSON.parse(await m1.ctl(...add, "--host-user=app")).changed, false);
   });
 
-  await t.test(
-    "a host gets no user that would not limit it, unless the operator prepares for authentication",
-    async () => {
-      await m1.ctl("auth", "disable");
-      const early = ["cluster", "add-proxy", "early=127.0.0.1", "--host-user=app", "--dry-run"];
-      assert.match((await m1.tryCtl(early)).stderr, /authentication is disabled, so the host would have all keys/);
-      assert.match(await m1.ctl(...early, "--allow-no-auth"), /has all keys until authentication is enabled/);
-      await m1.ctl("auth", "enable");
-      assert.match(await m1.ctl(...early), /such a host acts as app\n/);
-    },
-  );
-
   await t.test("a clone cannot be exposed either, and is reported while it runs", async () => {
     const clone = await site.addHost("clone", web.address);
     cpSync(web.at("pki"), clone.at("pki"), { recursive: true });

@@ -160,11 +160,6 @@ omitting a proxy's host user revokes its former certificate.
           kind: "string",
           help: "local calls without a token run as this user, who must not have the role root",
         },
-        {
-          name: "allow-no-auth",
-          kind: "bool",
-          help: "allows --host-user before authentication is enabled; until then, the hosts have all keys",
-        },
       ],
       load: async () => (await import("../cluster.ts")).addProxy,
     },

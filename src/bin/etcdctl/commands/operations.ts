@@ -69,6 +69,11 @@ other CAs are never replaced.
           short: "Issues certificates for clients; the name is the CN, which authentication uses as the user name",
           load: async () => (await loadCerts()).issueClients,
         },
+        {
+          name: "prometheus",
+          short: "Issues a certificate for Prometheus, and prints how to use it",
+          load: async () => (await loadCerts()).issuePrometheus,
+        },
       ],
     },
     {

@@ -21,8 +21,6 @@
           - "{{ etcd_host.operand }}"
           - --out={{ etcd_join_dir }}
           - --host-user={{ etcd_host_user or '' }}
-          # During a move to TLS, the users are applied later.
-          - --allow-no-auth={{ (etcd_users | length > 0) | lower }}
           - "{{ etcd_port_flags[0] }}"
       delegate_to: "{{ etcd_survey.coordinator }}"
       # The commands take turns with the CA's lock.
