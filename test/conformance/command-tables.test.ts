@@ -147,6 +147,8 @@ for (const program of ["etcdctl", "etcdutl"] as const) {
         const words = commandPath(path);
         const known = commands.find(({ name }) => `${program} ${name}` === words);
         const isGroup = path.at(-1)!.load === undefined;
+        const isOwn = path.some((command) => command.isOwn);
+        assert.equal(isOwn, isListed(words) && !/ (options|help)$/.test(words), `isOwn of ${words}`);
         if (isListed(words)) return [];
         if (known === undefined) return isGroup ? [] : [words];
         const names = (known.flags ?? []).map((flag) => flag.name);

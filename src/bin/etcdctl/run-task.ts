@@ -3,14 +3,13 @@
 import type { TaskOptions } from "../../admin/cluster/options.ts";
 import { listNotes, runTask, type Task } from "../../admin/cluster/steps.ts";
 import { verifyHost } from "../../admin/doctor/verify-host.ts";
-import type { Reporter } from "../../admin/reporter.ts";
 import {
   badArguments,
+  CliError,
   type CliInvocation,
   type CliIo,
   exitCodes,
   openOutcome,
-  QuietExit,
 } from "../../platform/cli/index.ts";
 import { promptYesNo } from "./prompt.ts";
 
@@ -29,7 +28,7 @@ export async function confirmAndRun(invocation: CliInvocation, task: Task): Prom
   for (const [at, text] of steps.entries()) reporter.info(`  ${at + 1}. ${text}`);
   for (const note of notes) reporter.info(`Note: ${note}`);
   if (!isDryRun) {
-    if (changed && !flags.bool("yes")) await confirm(io, reporter);
+    if (changed && !flags.bool("yes")) await confirm(io);
     const verify = async (): Promise<void> => {
       await task.verify?.();
       // Other commands concern this machine only if they have changed its cluster.
@@ -42,11 +41,10 @@ export async function confirmAndRun(invocation: CliInvocation, task: Task): Prom
   finish(changed, { summary: title, steps, notes, ...task.details });
 }
 
-async function confirm(io: CliIo, reporter: Reporter): Promise<void> {
+async function confirm(io: CliIo): Promise<void> {
   if (!io.stdin.isTerminal) {
     throw badArguments("without a terminal --yes is needed to continue, or --dry-run to show the plan only");
   }
   if (await promptYesNo(io, { text: "Continue?" })) return;
-  reporter.info("Nothing was changed");
-  throw new QuietExit(exitCodes.error);
+  throw new CliError(exitCodes.error, "nothing was changed");
 }

@@ -134,6 +134,7 @@ export const restore: Command = {
 
 const exportSnapshot: Command = {
   name: "export",
+  isOwn: true,
   operands: "<directory> <filename> --before-index {index} [options]",
   short: "Saves a snapshot of a stopped member's state before a log entry",
   long: `Use this when all members of a cluster exit with "Cannot apply log entry". The snapshot contains all entries before that one,
@@ -149,6 +150,7 @@ including those that are only in the WAL. The data directory is not modified.
 
 const salvage: Command = {
   name: "salvage",
+  isOwn: true,
   operands: "<directory> <filename> [options]",
   short: "Saves a snapshot of what is left in a damaged data directory",
   long: `Use this when the last copy of a cluster's data is damaged. It lists the keys that are lost, and those that may be wrong or
@@ -211,6 +213,7 @@ path. --script-dir also writes a script for each member.
 
 const cluster: Command = {
   name: "cluster",
+  isOwn: true,
   operands: "<subcommand>",
   short: "Restores whole clusters",
   commands: [clusterRestore],
@@ -226,6 +229,7 @@ const hashkv: Command = {
 
 const importFrom: Command = {
   name: "import",
+  isOwn: true,
   operands: "<directory> --data-dir {output dir} [options]",
   short: "Converts the data directory of an upstream member for this etcd",
   long: `Reads the data directory of a stopped member of upstream etcd 3.4 to 3.7, and creates one for this etcd with the
@@ -241,6 +245,7 @@ before the new directory is renamed into place. The source directory is not modi
 
 const exportTo: Command = {
   name: "export",
+  isOwn: true,
   operands: "<directory> --data-dir {output dir} [options]",
   short: "Converts the data directory of a member of this etcd for upstream etcd",
   long: `The reverse of import. Upstream etcd can use the new directory if it is not older than the cluster's version, which is 3.7

@@ -19,6 +19,8 @@ export interface Command {
   readonly group?: string;
   /** Words that completion offers as operands. */
   readonly choices?: readonly string[];
+  /** Upstream lacks the command. With `-w json`, a failure of it or of a subcommand prints a JSON object too. */
+  readonly isOwn?: boolean;
   /** Not shown by help and completion. */
   readonly hidden?: boolean;
   /**

@@ -1,4 +1,4 @@
-import { errorMessage } from "../base/index.ts";
+import { errorMessage, redactCredentials } from "../base/index.ts";
 import { CliError, exitCodes, QuietExit } from "./cli-error.ts";
 import { type Command, flagsOf, type Program } from "./command.ts";
 import { type FoundCommand, findCommand, UnknownCommandError } from "./find-command.ts";
@@ -46,7 +46,15 @@ async function runCommandLine(program: Program, argv: readonly string[], io: Cli
   const missing = own.filter(({ name, required }) => required && (!flags.isGiven(name) || flags.shown(name) === ""));
   if (missing.length > 0) throw await reportUsageError(missingText(missing), context);
   const run = await command.load();
-  await run({ io, program, path, ...operands, flags });
+  try {
+    await run({ io, program, path, ...operands, flags });
+  } catch (error) {
+    const isJson = path.some(({ isOwn }) => isOwn) && flags.text("write-out") === "json";
+    if (isJson && !(error instanceof QuietExit)) {
+      io.stdout.write(`${JSON.stringify({ error: redactCredentials(errorMessage(error)) })}\n`);
+    }
+    throw error;
+  }
 }
 
 /** Upstream tools print the error of an invalid command line twice, and so does the appliance. */

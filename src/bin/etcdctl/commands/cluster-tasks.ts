@@ -41,6 +41,7 @@ const machineFlags: readonly Flag[] = [
 
 export const cluster: Command = {
   name: "cluster",
+  isOwn: true,
   operands: "<subcommand>",
   short: "Runs multi-step operations on a whole cluster",
   long: `Each command lists its steps and prompts for confirmation before it changes anything. Run an interrupted

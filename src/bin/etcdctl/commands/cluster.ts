@@ -176,6 +176,7 @@ Moved to 'etcdutl snapshot status ...'
 
 export const backup: Command = {
   name: "backup",
+  isOwn: true,
   operands: "[options]",
   short: "Saves a snapshot, verifies it with a test restore, and removes old ones",
   long: `Saves a snapshot from the first endpoint that responds, restores it to a temporary directory, and compares the result with
@@ -251,6 +252,7 @@ export const check: Command = {
 
 export const doctor: Command = {
   name: "doctor",
+  isOwn: true,
   operands: "[options]",
   short: "Checks a cluster and suggests fixes for problems",
   long: `Checks members, quorum, versions, alarms, space, disks, clocks, certificates and backups. Changes nothing.
@@ -275,6 +277,7 @@ The exit code is 1 if there is a problem; notes and warnings do not affect it.
 
 export const init: Command = {
   name: "init",
+  isOwn: true,
   operands: "[options] [VARIABLE=VALUE]...",
   short: "Writes the settings file of a single member, a new cluster, a joining member, or a proxy",
   long: `Writes a settings file with every setting and its comment, checks it like etcd --check-config, and prints the next steps.

@@ -84,6 +84,7 @@ export const elect: Command = {
 
 export const history: Command = {
   name: "history",
+  isOwn: true,
   operands: "[options] <key>",
   short: "Lists the remaining revisions of a key",
   long: `Prints revision, change, size of the value, user and time, oldest first. User and time come from the audit logs of the
@@ -103,6 +104,7 @@ const revision: Flag = { name: "rev", kind: "int", help: "Specify the kv revisio
 
 export const ls: Command = {
   name: "ls",
+  isOwn: true,
   operands: "[options] [prefix]",
   short: "Lists one level of the keys with a prefix",
   long: `Prints each key below the prefix up to the next separator, once. Lines that end in the separator have more keys below them.
@@ -113,6 +115,7 @@ export const ls: Command = {
 
 export const tree: Command = {
   name: "tree",
+  isOwn: true,
   operands: "[options] [prefix]",
   short: "Prints the keys with a prefix as a tree",
   flags: [separator, revision, { name: "depth", kind: "uint", help: "Levels to print; 0 prints all" }],
@@ -121,6 +124,7 @@ export const tree: Command = {
 
 export const du: Command = {
   name: "du",
+  isOwn: true,
   operands: "[options] [prefix]",
   short: "Counts bytes and keys by prefix",
   long: `Counts the bytes of keys and their current values, without the backend's overhead. Reads every value.

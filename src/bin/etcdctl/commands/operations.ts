@@ -27,6 +27,7 @@ const loadCerts = () => import("../certs.ts");
 
 export const certs: Command = {
   name: "certs",
+  isOwn: true,
   operands: "<subcommand>",
   short: "Issues, renews and revokes the certificates of a cluster",
   long: `Members share the CA, unless it is offline, so these commands work on the machine of any member. Members and
@@ -149,6 +150,7 @@ const memberFileFlag: Flag = {
 
 export const restore: Command = {
   name: "restore",
+  isOwn: true,
   operands: "--latest | --revision N | --at TIME | --like NAME | --prepare | <filename> [options]",
   short: "Restores this machine's member from its backups, as its settings describe it",
   long: `Finds the verified backup, applies the changes recorded after it, and restores the result as the member of
@@ -213,14 +215,17 @@ If all machines are lost, start with --prepare on a new one.
 
 export const undo: Command = {
   name: "undo",
+  isOwn: true,
   operands: "<key> | --prefix <prefix> [options]",
-  short: "Reverts a key or a prefix to an earlier state",
-  long: `Compares the keys with an earlier revision, shows the difference, and writes back those that were changed or
-deleted since. Keys that did not exist then are deleted. The earlier state is read from the cluster, or from
-the backups if it has been compacted. Without --revision or --at, the state before the last change of the key
-is used, and with --prefix the state before the last delete of a key with that prefix.
+  short: "Brings back deleted keys, or reverts keys to an earlier state",
+  long: `With --prefix, brings back the keys of the last delete under the prefix, and keeps what was written since. The
+expiry of a lease does not count as a delete. Without --prefix, reverts the last change of the key.
 
-If a key is modified concurrently, the transaction that contains it writes nothing.
+With --revision or --at, the keys return to their whole state at that point: later changes are overwritten, and
+later keys are deleted. If a key is modified concurrently, the transaction that contains it writes nothing.
+
+A key whose lease has ended is left out. The earlier state is read from the cluster, or from the backups if it
+has been compacted.
 `,
   flags: [
     { name: "prefix", kind: "bool", help: "all keys with this prefix" },
@@ -237,6 +242,7 @@ If a key is modified concurrently, the transaction that contains it writes nothi
 
 export const webConsole: Command = {
   name: "console",
+  isOwn: true,
   operands: "[options]",
   short: "Serves a web console for viewing and managing the cluster",
   long: `Prints the URL of the console, and serves it until Ctrl-C. Requests use the endpoints, certificates and user

@@ -15,6 +15,7 @@ export const auth: Command = {
     },
     {
       name: "apply",
+      isOwn: true,
       operands: "<filename> [options]",
       short: "Sets users and roles from a file, and enables authentication",
       long: `The file is YAML or JSON; - reads standard input. Listed roles get exactly their permissions, and listed users

@@ -46,7 +46,8 @@ def main():
     code, stdout, stderr = module.run_command(
         command, data=data, binary_data=True, expand_user_and_vars=False, environ_update=variables
     )
-    if is_doctor and stdout:
+    # Doctor prints a list of findings even if it exits with 1.
+    if is_doctor and stdout.startswith("["):
         module.exit_json(changed=False, findings=json.loads(stdout))
     if code != 0:
         module.fail_json(msg=stderr.strip(), rc=code)
