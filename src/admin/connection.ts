@@ -38,7 +38,7 @@ export async function withEndpoint<T>(
   endpoint: string,
   work: (caller: UnaryCaller) => Promise<T>,
 ): Promise<T> {
-  const caller = openClient(() => system().openClient({ ...clientOptions, endpoints: [endpoint] }));
+  const caller = await openClient(() => system().openClient({ ...clientOptions, endpoints: [endpoint] }));
   try {
     return await work(caller);
   } finally {
@@ -49,10 +49,10 @@ export async function withEndpoint<T>(
 /** Opens a client, authenticates if a user is given, runs `work` and closes the client. @throws {AdminError} */
 export async function withAuthenticated<C extends UnaryCaller, T>(
   { clientOptions: { credentials }, options }: ConnectOptions,
-  open: () => C,
+  open: () => C | Promise<C>,
   work: (client: C) => Promise<T>,
 ): Promise<T> {
-  const client = openClient(open);
+  const client = await openClient(open);
   try {
     if (credentials !== undefined)
       await client.authenticate(options).catch((error) => rethrow(error, "authentication"));
@@ -64,9 +64,9 @@ export async function withAuthenticated<C extends UnaryCaller, T>(
   }
 }
 
-function openClient<C>(open: () => C): C {
+async function openClient<C>(open: () => C | Promise<C>): Promise<C> {
   try {
-    return open();
+    return await open();
   } catch (error) {
     throw invalidArgument(errorMessage(error), { cause: error });
   }

@@ -1,6 +1,8 @@
 // What the operations use of their machine besides its files: the clock, the network and child processes. The simulator
 // replaces all of it, and gives each machine a directory of its own.
 import { AsyncLocalStorage } from "node:async_hooks";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Client } from "../client/core/index.ts";
 import {
   type ClientOptions,
   httpGet,
@@ -11,22 +13,27 @@ import {
 import type { checkConf } from "./check-conf.ts";
 import type { runChild } from "./run-child.ts";
 
+export type WatchClient = UnaryCaller & Pick<Client, "watch" | "requestProgress">;
+
 export interface System {
   monotonicMs(): number;
-  sleep(delayMs: number): Promise<void>;
+  /** @throws {Error} once the signal aborts */
+  sleep(delayMs: number, signal?: AbortSignal): Promise<void>;
   /** Does not connect yet. @throws {Error} for invalid options */
   openClient(options: ClientOptions): UnaryCaller;
+  openWatchClient(options: ClientOptions): Promise<WatchClient>;
   /** Sends a GET request to the first endpoint. @throws {Error} without a complete response */
   httpGet(options: ClientOptions, request: Omit<Parameters<typeof httpGet>[1], "tls">): ReturnType<typeof httpGet>;
   readonly runChild: typeof runChild;
   readonly checkConf: typeof checkConf;
 }
 
-/** Every command loads this file, so the modules for child processes are loaded on demand. */
+/** Every command loads this file, so the modules for streams and child processes are loaded on demand. */
 const realSystem: System = {
   monotonicMs: () => performance.now(),
-  sleep: (delayMs) => new Promise((resolve) => setTimeout(resolve, delayMs)),
+  sleep: (delayMs, signal) => pause(delayMs, undefined, { signal }),
   openClient: (options) => new LightClient(options),
+  openWatchClient: async (options) => new (await import("../client/core/index.ts")).Client(options),
   httpGet(options, request) {
     const { endpoints, tls } = resolveClientSettings(options);
     return httpGet(endpoints[0]!, { ...request, tls });

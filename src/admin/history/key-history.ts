@@ -1,8 +1,8 @@
 // Lists the revisions of a key by watching it from the oldest revision that is not compacted.
-import { setTimeout as pause } from "node:timers/promises";
-import { type Client, WatchCanceled } from "../../client/core/index.ts";
+import { WatchCanceled } from "../../client/core/index.ts";
 import { type CallOptions, type KeyRange, readInParts } from "../../client/light/index.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
+import { system, type WatchClient } from "../system.ts";
 import type { Change } from "./writers.ts";
 
 const { Range } = services["etcdserverpb.KV"];
@@ -21,7 +21,7 @@ export interface KeyChange extends Change {
 }
 
 export interface OpenClient {
-  readonly client: Client;
+  readonly client: WatchClient;
   readonly options: CallOptions;
 }
 
@@ -46,16 +46,32 @@ export async function readKeyHistory({ client, options }: OpenClient, key: Buffe
   }
 }
 
-/** The revision of the last delete in the range; undefined if there was none since the last compaction. */
-export async function findLastDelete({ client, options }: OpenClient, range: KeyRange): Promise<number | undefined> {
+/** The keys of a range that one revision has deleted. */
+export interface Deletion {
+  readonly revision: number;
+  /** One character per byte. */
+  readonly keys: string[];
+  /** The lease that all of them had; 0 if there is no such lease, or it is unknown. */
+  lease: bigint;
+}
+
+/** The last deletion that cannot be the end of a lease, and all later ones, as far as they are not compacted. */
+export async function listLastDeletions({ client, options }: OpenClient, range: KeyRange): Promise<Deletion[]> {
   const { header } = await client.unary(Range, RangeRequest.create({ key: range.key, countOnly: true }), options);
   const end = { revision: header?.revision ?? 0, last: undefined };
   for (let startRevision = 1; ; ) {
     try {
-      let last: number | undefined;
-      for await (const { kv } of watchChanges({ client, options }, { ...range, startRevision, noPut: true }, end))
-        last = kv!.modRevision;
-      return last;
+      const deletions: Deletion[] = [];
+      const watched = { ...range, startRevision, noPut: true, prevKv: true };
+      for await (const { kv, prevKv } of watchChanges({ client, options }, watched, end)) {
+        const [revision, lease] = [kv!.modRevision, prevKv?.lease ?? 0n];
+        if (deletions.at(-1)?.revision !== revision) deletions.push({ revision, keys: [], lease });
+        const last = deletions.at(-1)!;
+        last.keys.push(kv!.key.toString("latin1"));
+        if (last.lease !== lease) last.lease = 0n;
+        if (last.lease === 0n) deletions.splice(0, deletions.length - 1);
+      }
+      return deletions;
     } catch (error) {
       const compacted = error instanceof WatchCanceled ? error.response.compactRevision : 0;
       if (compacted <= startRevision) throw error;
@@ -96,7 +112,7 @@ interface End {
   readonly last: number | undefined;
 }
 
-type WatchedRange = Parameters<Client["watch"]>[0] & { readonly startRevision: number };
+type WatchedRange = Parameters<WatchClient["watch"]>[0] & { readonly startRevision: number };
 
 function changesFrom(open: OpenClient, range: WatchedRange, end: End): Promise<KeyChange[]> {
   return Array.fromAsync(watchChanges(open, range, end), ({ type, kv }) =>
@@ -117,7 +133,7 @@ async function* watchChanges(
   const signal = AbortSignal.any([over.signal, options.signal ?? over.signal]);
   const checkCluster = async (): Promise<never> => {
     for (;;) {
-      await pause(checkMs, undefined, { signal });
+      await system().sleep(checkMs, signal);
       await client.unary(Range, RangeRequest.create({ key: range.key, countOnly: true }), { ...options, signal });
     }
   };
@@ -130,7 +146,7 @@ async function* watchChanges(
   }
 }
 
-async function* watchUntilEnd(client: Client, range: WatchedRange, end: End): AsyncGenerator<mvccpb.Event> {
+async function* watchUntilEnd(client: WatchClient, range: WatchedRange, end: End): AsyncGenerator<mvccpb.Event> {
   if ((end.last ?? end.revision) < range.startRevision) return;
   let quietResponses = 0;
   if (end.last === undefined) client.requestProgress();
@@ -141,7 +157,7 @@ async function* watchUntilEnd(client: Client, range: WatchedRange, end: End): As
     if (end.last !== undefined) continue;
     if (quietResponses === 2) return;
     if (events.length > 0) continue;
-    await pause(catchUpMs);
+    await system().sleep(catchUpMs);
     client.requestProgress();
   }
 }

@@ -36,7 +36,7 @@ test("a deleted key is restored, and the undo can be undone", async (t) => {
   const dry = await printed("undo", "a", "--dry-run");
   assert.equal(
     dry,
-    `As of revision 3, from the cluster's history:\n+ "a" "2"\nNothing was changed: this was a dry run.\n`,
+    `As of revision 3, from the cluster's history:\n+ "a" "2"\nKeys: 0 to delete; 0 to change; 1 to add\nNothing was changed: this was a dry run.\n`,
   );
   assert.match(await printed("undo", "a", "--yes"), /1 key was reverted. To undo this: etcdctl undo a --revision 4\n$/);
   assert.equal(await printed("get", "a"), "a\n2\n");
@@ -58,11 +58,14 @@ test("a whole prefix is reverted: deleted, changed and added keys", async (t) =>
   await printed("put", "app/9", "new");
   await printed("put", "other", "new");
   const output = await printed("undo", "--prefix", "app/", "--revision", revision, "--yes");
-  assert.match(output, /\+ "app\/0" "old"\n~ "app\/1" "new" -> "old"\n- "app\/9" "new"\n3 keys were reverted/);
+  assert.match(
+    output,
+    /- "app\/9" "new"\n~ "app\/1" "new" -> "old"\n\+ "app\/0" "old"\nKeys: 1 to delete; 1 to change; 1 to add\n3 keys were/,
+  );
   assert.equal(await printed("get", "", "--prefix"), "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n");
 });
 
-test("a prefix without a revision is reverted to before its last delete", async (t) => {
+test("a prefix without a revision gets back the keys of its last delete", async (t) => {
   const { run, printed } = await startServer(t);
   for (const key of ["app/1", "app/2", "app/3", "other"]) await printed("put", key, "old");
   assert.match((await run(["undo", "--prefix", "app/", "--yes"])).stderr, /has no delete with the prefix "app\/"/);
@@ -133,8 +136,44 @@ test("JSON tells whether keys change, in a dry run, a real run and a repeat", as
   await printed("del", "a");
   const undo = async (...flags: string[]) =>
     JSON.parse(await printed("undo", "a", "--revision=2", "-w", "json", ...flags));
-  const result = { changed: true, revision: 2, currentRevision: 3, keys: 1 };
+  const none = { keys: 0, additions: 0, changes: 0, deletions: 0, expired: 0, kept: 0 };
+  const result = { ...none, changed: true, revision: 2, currentRevision: 3, keys: 1, additions: 1 };
   assert.deepEqual(await undo("--dry-run"), { ...result, dryRun: true });
   assert.deepEqual(await undo("--yes"), result);
-  assert.deepEqual(await undo("--yes"), { changed: false, revision: 2, currentRevision: 4, keys: 0 });
+  assert.deepEqual(await undo("--yes"), { ...none, changed: false, revision: 2, currentRevision: 4 });
+});
+
+test("a failure prints JSON too, unless upstream has the command", async (t) => {
+  const { run } = await startServer(t);
+  const failed = await run(["undo", "a", "-w", "json"]);
+  assert.deepEqual([failed.exit, Object.keys(JSON.parse(failed.stdout))], [1, ["error"]]);
+  assert.equal(failed.stderr, `Error: ${JSON.parse(failed.stdout).error}\n`);
+  assert.equal((await run(["undo", "a"])).stdout, "");
+  const upstream = await run(["put", "a", "1", "--lease=1", "-w", "json"]);
+  assert.deepEqual([upstream.exit, upstream.stdout], [1, ""]);
+});
+
+test("a key comes back only with its lease, and an expiry is not the mistake", async (t) => {
+  const { run, printed } = await startServer(t);
+  const grant = async () => (await printed("lease", "grant", "600")).split(" ")[1]!;
+  const [lives, ends, later] = [await grant(), await grant(), await grant()];
+  await printed("put", "app/lives", "1", "--lease", lives);
+  await printed("put", "app/ends", "1", "--lease", ends);
+  await printed("put", "app/rewritten", "old");
+  await printed("del", "--prefix", "app/");
+  await printed("put", "app/rewritten", "new");
+  for (const key of ["app/later", "only/later"]) await printed("put", key, "1", "--lease", later);
+  for (const id of [ends, later]) await printed("lease", "revoke", id);
+  assert.deepEqual((await printed("undo", "--prefix", "app/", "--yes")).split("\n").slice(1, 5), [
+    '+ "app/lives" "1"',
+    '  "app/ends" is left out, because the lease has ended',
+    '  "app/rewritten" is kept, because of a later write',
+    "Keys: 0 to delete; 0 to change; 1 to add; 1 left out, because the lease has ended; 1 kept, because of a later write",
+  ]);
+  assert.match(await printed("undo", "app/later", "--yes"), /lease has ended\nNothing to undo/);
+  assert.match((await run(["undo", "--prefix", "only/", "--yes"])).stderr, /except of keys whose lease has ended/);
+  await printed("put", "app/lives", "1");
+  assert.match(await printed("undo", "app/lives", "--yes"), /"1" -> "1", with its former lease/);
+  await printed("lease", "revoke", lives);
+  assert.equal(await printed("get", "--prefix", ""), "app/rewritten\nnew\n");
 });

@@ -293,6 +293,29 @@ test("a deleted prefix is restored from an earlier revision, and newer keys are 
   assert.deepEqual([await storedValue("/lost/a"), await storedValue("/lost/b")], ["1", "newer"]);
 });
 
+test("a restored key gets its lease back, and is left out if that has ended", async () => {
+  const { endpoint } = shared.member;
+  for (const ID of ["71", "72"]) {
+    await callApi(endpoint, "lease/grant", { ID, TTL: 3000 });
+    await callApi(endpoint, "kv/put", { key: toBase64(`/leased/${ID}`), lease: ID });
+  }
+  const range = { key: toBase64("/leased/"), range_end: toBase64("/leased0") };
+  await callApi(endpoint, "kv/deleterange", range);
+  await callApi(endpoint, "lease/revoke", { ID: "72" });
+  await shared.open("/keys/prefix/%2Fleased%2F");
+  await shared.button("Restore …").click();
+  await shared.page.getByRole("button", { name: /2 keys: \/leased\/71/ }).click();
+  await shared.button("Preview").click();
+  await shared.page.getByText("1 key left out, because its lease has ended: /leased/72").waitFor();
+  await shared.button("Restore").click();
+  await shared.page.getByText("1 key written.").waitFor();
+  const { kvs } = await callApi<{ kvs: { lease: string }[] }>(endpoint, "kv/range", range);
+  assert.deepEqual(
+    kvs.map(({ lease }) => lease),
+    ["71"],
+  );
+});
+
 test("an export can be imported elsewhere, after a preview of what it overwrites", async () => {
   await putAll(shared.member.endpoint, [
     ["/out/a", "1"],

@@ -1,5 +1,6 @@
 // The real client of a command, on a simulated connection.
-import { Caller, type ClientOptions, resolveClientSettings } from "../../../src/client/light/index.ts";
+import { Client } from "../../../src/client/core/index.ts";
+import type { ClientOptions } from "../../../src/client/light/index.ts";
 import { notConnectedError } from "../../../src/client/policy/index.ts";
 import { findCommonName } from "../../../src/platform/x509/index.ts";
 import { SimulatedConnection } from "../proxies/connection.ts";
@@ -20,10 +21,10 @@ export function findServer(site: Site, url: string): Host | undefined {
   return host?.isServing && !host.rejectsClients && host.listensAt(url, "listenClientUrls") ? host : undefined;
 }
 
-export function openClient(site: Site, process: Process, options: ClientOptions): Caller<SimulatedConnection> {
+export function openClient(site: Site, process: Process, options: ClientOptions): Client {
   const { clock, fraction } = process;
   const deps = { monotonicMs: () => clock.monotonicMs(), after: clock.after.bind(clock), fraction };
-  return new Caller(resolveClientSettings({ ...options, deps }), async ({ text }) => {
+  const dial = async ({ text }: { readonly text: string }) => {
     await process.incarnation.sleep(1);
     const url = toUrl(text, options);
     const [host, isSecure] = [findServer(site, url), url.startsWith("https:")];
@@ -32,5 +33,6 @@ export function openClient(site: Site, process: Process, options: ClientOptions)
     }
     const isRoot = isSecure && findCommonName(loadCertificate(options.tls!.certFile)!) === "root";
     return SimulatedConnection.dial({ ...process, dial: () => process.dial(listenerOf(host.directory, isRoot)) }, text);
-  });
+  };
+  return new Client({ ...options, deps, dial });
 }

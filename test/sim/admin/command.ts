@@ -1,8 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { onDurableChange } from "../../../src/admin/durable-changes.ts";
-import { type System, withSystem } from "../../../src/admin/system.ts";
+import { type System, type WatchClient, withSystem } from "../../../src/admin/system.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { ClientError, type ClientOptions, Status, type UnaryCaller } from "../../../src/client/light/index.ts";
+import { ClientError, type ClientOptions, Status } from "../../../src/client/light/index.ts";
 import type { CliIo } from "../../../src/platform/cli/index.ts";
 import type { Process } from "../proxies/world.ts";
 import { findServer, openClient, toUrl } from "./client.ts";
@@ -40,7 +40,7 @@ export interface Outcome {
   readonly lines: readonly string[];
 }
 
-const changingMethods = /^(Member(Add|Remove|Update|Promote)|MoveLeader|Downgrade)$/;
+const changingMethods = /^(Member(Add|Remove|Update|Promote)|MoveLeader|Downgrade|Txn)$/;
 const commands = new AsyncLocalStorage<Command>();
 
 onDurableChange((change) => commands.getStore()?.reach(`after: ${change}`));
@@ -60,6 +60,7 @@ export class Command {
   #release: (() => void) | undefined;
   #filesAtKill: Files | undefined;
   #hasExited = false;
+  #transactions = 0;
 
   constructor(site: Site, host: Host, hooks: CommandHooks) {
     [this.#site, this.#host, this.#hooks] = [site, host, hooks];
@@ -73,6 +74,7 @@ export class Command {
     const exit = await commands
       .run(this, () => withSystem(this.#createSystem(), () => program(args, this.#createIo())))
       .catch((error: unknown) => {
+        if (this.#isKilled) return 1;
         // Time must go on, so that the run ends and reports the error.
         this.#release?.();
         throw error;
@@ -126,7 +128,16 @@ export class Command {
     const { clock, incarnation } = this.#process;
     return {
       monotonicMs: () => clock.monotonicMs(),
-      sleep: (delayMs) => this.#wait(() => incarnation.sleep(delayMs)),
+      sleep: (delayMs, signal) =>
+        this.#wait(
+          () =>
+            new Promise((resolve, reject) => {
+              signal?.throwIfAborted();
+              signal?.addEventListener("abort", () => reject(signal.reason));
+              incarnation.sleep(delayMs).then(resolve, reject);
+            }),
+        ),
+      openWatchClient: async (options) => this.#openClient(options),
       openClient: (options) => this.#openClient(options),
       httpGet: (options, { path }) =>
         this.#wait(async () => {
@@ -142,9 +153,20 @@ export class Command {
     };
   }
 
-  #openClient(options: ClientOptions): UnaryCaller {
+  #openClient(options: ClientOptions): WatchClient {
     const caller = openClient(this.#site, this.#process, options);
+    const wait = <T>(work: () => Promise<T>) => this.#wait(work);
     return {
+      requestProgress: () => caller.requestProgress(),
+      async *watch(watched) {
+        const responses = caller.watch(watched);
+        try {
+          for (let next = await wait(() => responses.next()); !next.done; next = await wait(() => responses.next()))
+            yield next.value;
+        } finally {
+          void responses.return(undefined).catch(() => {});
+        }
+      },
       endpoints: caller.endpoints,
       authenticate: (callOptions) => this.#wait(() => caller.authenticate(callOptions)),
       close: () => caller.close(),
@@ -159,8 +181,11 @@ export class Command {
           this.#site.trace.add(`the response to ${method.name} is lost`);
           throw new ClientError({ code: Status.unavailable, message: "error reading from server: EOF", endpoint });
         };
+        if (!isChange) return this.#wait(call);
+        // The content of a transaction differs between attempts, so it cannot name a point.
+        if (method.name === "Txn") return this.#effect(`Txn ${++this.#transactions}`, call);
         const what = JSON.stringify(request, (_, value) => (typeof value === "bigint" ? `${value}` : value));
-        return isChange ? this.#effect(`${method.name} ${what}`, call) : this.#wait(call);
+        return this.#effect(`${method.name} ${what}`, call);
       },
     };
   }

@@ -33,7 +33,7 @@ export class Safety implements Observer {
 
   sends({ method, request, server }: Change): () => void {
     const site = this.#site;
-    const isForeign = server !== undefined && server.member!.clusterId !== this.#clusterId;
+    const isForeign = (server?.member?.clusterId ?? this.#clusterId) !== this.#clusterId;
     site.check(!isForeign, "changes go only to the command's cluster", `${server?.name} gets ${method}`);
     const before = this.#listVoters();
     const wasUp = before.some(({ id }) => id === request.id && site.find(id)?.isServing);

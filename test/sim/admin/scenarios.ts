@@ -7,6 +7,7 @@ import type { Host } from "./host.ts";
 import { restartFlags, sshFlags } from "./operator.ts";
 import { addressOf } from "./site.ts";
 import { type Story, serialOf } from "./story.ts";
+import { undo } from "./undo-story.ts";
 
 type Scenario = (story: Story) => Promise<void>;
 
@@ -270,4 +271,5 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   ...{ remove, grow, replace, move, restart, recover },
   "enable-tls": enableTls,
   refusals: (story) => pick(story.site.random, [removeLiveMember, removeLiveMember, abandonRecovery])(story),
+  undo,
 };

@@ -6,7 +6,7 @@ import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { describeFailure } from "../cluster/report.ts";
 import { AdminRun } from "./admin-run.ts";
 
-const seeds = Array.from({ length: byTier({ gate: 32, full: 96 }) }, (_, at) => at + 1);
+const seeds = Array.from({ length: byTier({ gate: 40, full: 120 }) }, (_, at) => at + 1);
 
 test("commands complete, and keep the data and the quorum", async () => {
   const seen = new Set<string>();
@@ -22,8 +22,15 @@ test("commands complete, and keep the data and the quorum", async () => {
 });
 
 test("seeds that have failed before pass", async () => {
-  for (const seed of [62_580_202, 62_580_316, 126_197_970, 350_131_481, 1_035_255_728]) {
-    const report = await new AdminRun({ seed }).run();
+  const runs = [
+    ["replace", 62_580_202],
+    ["restart", 62_580_316],
+    ["replace", 126_197_970],
+    ["grow", 350_131_481],
+    ["remove", 1_035_255_728],
+  ] as const;
+  for (const [scenario, seed] of runs) {
+    const report = await new AdminRun({ seed, scenario }).run();
     assert.equal(report.failure, undefined, describeFailure(report));
   }
 });

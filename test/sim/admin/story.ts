@@ -122,13 +122,13 @@ export class Story {
     return true;
   }
 
-  async checkRepeatChangesNothing(host: Host, args: readonly string[]): Promise<void> {
+  async checkRepeatChangesNothing(host: Host, args: readonly string[], idle = /^Nothing to do/): Promise<void> {
     const { site, operator } = this;
     await this.#endFaults();
     const [files, effects] = [readFiles(host.directory), this.#safety.effects];
     const { exit, lines } = await operator.run(host, [...args, ...this.login]);
     const changed = listChanged(files, readFiles(host.directory));
-    const isIdle = exit === 0 && lines[0]!.startsWith("Nothing to do") && effects === this.#safety.effects;
+    const isIdle = exit === 0 && lines.some((line) => idle.test(line)) && effects === this.#safety.effects;
     site.check(isIdle && changed.length === 0, "a further run changes nothing", site.mask([lines[0], changed].join()));
   }
 

@@ -41,6 +41,7 @@ import { snapshotWithoutConfiguration } from "./snapshot-without-configuration.t
 import { storeClaimsTooMuch } from "./store-claims-too-much.ts";
 import { syncsLastLog } from "./syncs-last-log.ts";
 import { trustsFirstManifest } from "./trusts-first-manifest.ts";
+import { undoMutants } from "./undo.ts";
 import { votesBeforeSync } from "./votes-before-sync.ts";
 import { waitsForStalledSnapshot } from "./waits-for-stalled-snapshot.ts";
 import { watchDropsWhenFull } from "./watch-drops-when-full.ts";
@@ -99,4 +100,5 @@ export const allMutants: readonly Mutant[] = [
   ...accessMutants,
   ...watchLookupMutants,
   ...commandMutants,
+  ...undoMutants,
 ];

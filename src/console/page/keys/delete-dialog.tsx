@@ -4,7 +4,8 @@ import { type KeyRange, readRange } from "../model/kv.ts";
 import { deleteRange } from "../model/transactions.ts";
 import { applyTransfer, copyPages, examplesMax } from "../model/transfer.ts";
 import { type App, useApp, useLoad } from "../ui/app.ts";
-import { Button, Dialog, Failure, Note } from "../ui/widgets.tsx";
+import { Button, Dialog, Failure } from "../ui/widgets.tsx";
+import { listKeys } from "./transfer-form.tsx";
 
 interface DeleteDialogProps {
   readonly range: KeyRange;
@@ -17,12 +18,18 @@ async function undoDeletion(
   { gateway, notify, t, format }: App,
   { range, revision }: { readonly range: KeyRange; readonly revision: bigint },
 ): Promise<void> {
-  const pages = copyPages(gateway, { range, from: range.key, to: range.key, revision: revision - 1n });
+  const pages = copyPages(gateway, {
+    range,
+    from: range.key,
+    to: range.key,
+    revision: revision - 1n,
+    keepsLeases: true,
+  });
   const { signal } = new AbortController();
-  let written = 0;
-  for await (const progress of applyTransfer(gateway, pages, { signal, revision, overwrites: false })) {
-    written = progress.written;
-    if (written > 0) notify({ text: t.haveRestored(written, format.number(written)) });
+  for await (const { written, expired } of applyTransfer(gateway, pages, { signal, revision, overwrites: false })) {
+    if (written + expired.length === 0) continue;
+    const leftOut = `${t.expiredKeys(expired.length, format.number(expired.length))} ${listKeys(expired)}`;
+    notify({ text: t.haveRestored(written, format.number(written)) + (expired.length === 0 ? "" : ` ${leftOut}`) });
   }
 }
 
@@ -60,7 +67,6 @@ export function DeleteDialog({ range, onClose, onChange }: DeleteDialogProps) {
       setDeleting(false);
     }
   };
-  const leased = value?.entries.some(({ lease }) => lease !== "0");
   return (
     <Dialog title={t.deleteTitle} onClose={onClose}>
       <Failure error={error ?? loadError} />
@@ -73,7 +79,6 @@ export function DeleteDialog({ range, onClose, onChange }: DeleteDialogProps) {
             ))}
             {value.count > value.entries.length && <li>…</li>}
           </ul>
-          {leased && <Note>{t.leasesLost}</Note>}
         </div>
       )}
       <footer>

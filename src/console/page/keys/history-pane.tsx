@@ -6,6 +6,7 @@ import { showBytes } from "../model/escapes.ts";
 import { comparableText, detectFormats } from "../model/formats.ts";
 import type { Gateway } from "../model/gateway.ts";
 import { findEarlierVersions, readVersions, type Version, type Versions } from "../model/history.ts";
+import { isLeaseMissing } from "../model/leases.ts";
 import { change } from "../model/transactions.ts";
 import { useApp, useLoad } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
@@ -170,11 +171,13 @@ function VersionPane({ name, version, previous, current, isNewest, onSaved }: Ve
     setError(undefined);
     try {
       const seenRevision = current.entry?.modRevision ?? 0n;
-      const outcome = await change(gateway, [{ kind: "put", key: name, value: value ?? noBytes, seenRevision }]);
+      // An existing key keeps its lease, and a deleted one gets its former lease back.
+      const lease = (current.entry ?? version.entry)?.lease ?? "0";
+      const outcome = await change(gateway, [{ kind: "put", key: name, value: value ?? noBytes, lease, seenRevision }]);
       notify({ text: outcome.kind === "done" ? t.restored : t.notSavedChanged });
       onSaved(current.entry === undefined);
     } catch (error) {
-      setError(error);
+      setError(isLeaseMissing(error) ? new Error(`${t.expiredKeys(1, format.number(1))} ${showBytes(name)}`) : error);
     }
   };
   const label = t.changeOf(format.number(version.revision));

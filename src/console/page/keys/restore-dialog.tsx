@@ -22,7 +22,8 @@ export function RestoreDialog({ prefix, onClose, onChange }: RestoreDialogProps)
   const range = { key: prefix, end: prefixEnd(prefix) };
   const deletions = useLoad((signal) => findDeletions(gateway, { ...range, signal }), [prefix]);
   const isNumber = /^[1-9]\d{0,18}$/.test(text);
-  const plan = async () => copyPages(gateway, { range, from: prefix, to: prefix, revision: BigInt(text) });
+  const plan = async () =>
+    copyPages(gateway, { range, from: prefix, to: prefix, revision: BigInt(text), keepsLeases: true });
   return (
     <Dialog title={t.restoreTitle} onClose={onClose}>
       <TransferForm

@@ -1,9 +1,11 @@
 // The steps shared by copy, move, import and restore: preview, confirm, write, report.
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import {
   applyTransfer,
+  noProgress,
   type PendingPutPages,
   type Preview,
   type Progress,
@@ -33,8 +35,6 @@ type Step =
   | { readonly kind: "preview"; readonly preview: Preview; readonly pages: PendingPutPages }
   | { readonly kind: "writing"; readonly total: number; readonly progress?: Progress }
   | { readonly kind: "done"; readonly progress: Progress; readonly note?: string | undefined };
-
-const nothing: Progress = { written: 0, same: 0, kept: 0, conflicts: [] };
 
 export function TransferForm(props: TransferFormProps) {
   const { gateway, t, format } = useApp();
@@ -72,13 +72,13 @@ export function TransferForm(props: TransferFormProps) {
     });
   const write = (preview: Preview, pages: PendingPutPages) =>
     attempt(async (signal) => {
-      const total = preview.created + preview.overwritten + preview.same;
+      const total = preview.created + preview.overwritten + preview.same + preview.expired.length;
       setStep({ kind: "writing", total });
       if (preview.overwritten === 0 && (await props.atOnce?.())) {
-        setStep({ kind: "done", progress: { ...nothing, written: preview.created } });
+        setStep({ kind: "done", progress: { ...noProgress, written: preview.created } });
         return props.onChange(true);
       }
-      let progress = nothing;
+      let progress = noProgress;
       const options = { signal, revision: preview.revision, overwrites };
       for await (progress of applyTransfer(gateway, pages, options)) {
         setStep({ kind: "writing", total, progress });
@@ -113,6 +113,7 @@ export function TransferForm(props: TransferFormProps) {
           </p>
         )}
         {step.kind === "preview" && <PreviewNote preview={step.preview} />}
+        {step.kind === "preview" && <ExpiredNote keys={step.preview.expired} />}
         {step.kind === "done" && <Report progress={step.progress} note={step.note} />}
       </div>
       {step.kind === "preview" && step.preview.overwritten > 0 && (
@@ -147,8 +148,8 @@ export function TransferForm(props: TransferFormProps) {
   );
 }
 
-function doneKeys(progress: Progress = nothing): number {
-  return progress.written + progress.same + progress.kept + progress.conflicts.length;
+function doneKeys(progress: Progress = noProgress): number {
+  return progress.written + progress.same + progress.kept + progress.conflicts.length + progress.expired.length;
 }
 
 function PreviewNote({ preview }: { readonly preview: Preview }) {
@@ -177,18 +178,34 @@ function PreviewNote({ preview }: { readonly preview: Preview }) {
   );
 }
 
+/** The first few keys. */
+export function listKeys(keys: readonly ByteText[]): string {
+  return keys.slice(0, 5).map(showBytes).join(", ");
+}
+
+function ExpiredNote({ keys }: { readonly keys: readonly ByteText[] }) {
+  const { t, format } = useApp();
+  if (keys.length === 0) return null;
+  return (
+    <Note>
+      {t.expiredKeys(keys.length, format.number(keys.length))} <span class="code">{listKeys(keys)}</span>
+    </Note>
+  );
+}
+
 function Report({ progress, note }: { readonly progress: Progress; readonly note?: string | undefined }) {
   const { t, format } = useApp();
-  const { written, kept, conflicts } = progress;
+  const { written, kept, conflicts, expired } = progress;
   return (
     <>
       <Note kind="good">{t.haveWritten(written, format.number(written))}</Note>
       {note !== undefined && <Note>{note}</Note>}
       {kept > 0 && <Note>{t.haveKept(kept, format.number(kept))}</Note>}
+      <ExpiredNote keys={expired} />
       {conflicts.length > 0 && (
         <Note kind="warning">
           {t.conflicts(conflicts.length, format.number(conflicts.length))}{" "}
-          <span class="code">{conflicts.slice(0, 5).map(showBytes).join(", ")}</span>
+          <span class="code">{listKeys(conflicts)}</span>
         </Note>
       )}
     </>

@@ -37,9 +37,19 @@ export async function readLease(gateway: Gateway, id: string, signal?: AbortSign
     const keys = (response.keys ?? []).map(fromBase64);
     return { id, grantedSeconds: Number(response.grantedTTL ?? 0), secondsLeft, keys };
   } catch (error) {
-    if (error instanceof RejectedError && error.code === code.notFound) return undefined;
+    if (isLeaseMissing(error)) return undefined;
     throw error;
   }
+}
+
+/** Unlike `readLease`, this needs no permission for the lease's keys. */
+export async function leaseExists(gateway: Gateway, id: string, signal: AbortSignal): Promise<boolean> {
+  const { TTL = "0" } = await gateway.call<{ TTL?: string }>("lease/timetolive", { ID: id }, { signal });
+  return Number(TTL) >= 0;
+}
+
+export function isLeaseMissing(error: unknown): boolean {
+  return error instanceof RejectedError && error.code === code.notFound;
 }
 
 export interface LockQueue {

@@ -1,9 +1,11 @@
 // Bulk writes: copy, move, restore and import. A transfer is previewed, then written in batches of one transaction
 // each. Keys modified after the preview are skipped and reported. A rerun after an interruption skips the keys already
 // written.
+import { findEndedLeases, judgeKey, type Rules, type Verdict } from "../../../admin/undo/judge-key.ts";
 import { type ByteText, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
 import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readPages, toEntry } from "./kv.ts";
+import { isLeaseMissing, leaseExists } from "./leases.ts";
 import { type Change, change } from "./transactions.ts";
 
 export interface PendingPut {
@@ -23,6 +25,8 @@ export interface Preview {
   readonly created: number;
   readonly overwritten: number;
   readonly same: number;
+  /** The keys that are left out, because their lease has ended. */
+  readonly expired: readonly ByteText[];
   /** The first keys that will be written. */
   readonly examples: readonly { readonly key: ByteText; readonly isNew: boolean }[];
   /** The keys were compared as of this revision, or of a later one. */
@@ -37,7 +41,11 @@ export interface Progress {
   readonly kept: number;
   /** Changed by others since the preview. */
   readonly conflicts: readonly ByteText[];
+  /** Left out, because their lease has ended. */
+  readonly expired: readonly ByteText[];
 }
+
+export const noProgress: Progress = { written: 0, same: 0, kept: 0, conflicts: [], expired: [] };
 
 /** Upstream servers accept transactions of 128 operations, and requests of 1.5 MiB. */
 const keysPerBatch = 100;
@@ -62,21 +70,32 @@ async function* parts(pages: AsyncIterable<readonly PendingPut[]>): AsyncGenerat
   if (part.length > 0) yield part;
 }
 
-interface CurrentEntries {
+interface CurrentState extends Pick<Rules, "endedLeases"> {
   readonly revision: bigint;
   readonly entries: ReadonlyMap<ByteText, Entry>;
 }
 
-async function readCurrent(gateway: Gateway, keys: readonly ByteText[], signal?: AbortSignal): Promise<CurrentEntries> {
+async function readCurrent(gateway: Gateway, part: readonly PendingPut[], signal: AbortSignal): Promise<CurrentState> {
   const response = await gateway.call<{
     readonly header: JsonHeader;
     readonly responses?: readonly { response_range?: { kvs?: readonly JsonEntry[] } }[];
-  }>("kv/txn", { success: keys.map((key) => ({ request_range: { key: toBase64(key) } })) }, { signal });
+  }>("kv/txn", { success: part.map(({ key }) => ({ request_range: { key: toBase64(key) } })) }, { signal });
   const found = (response.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
+  const leases = part.map(({ lease = "0" }) => lease);
   return {
     revision: BigInt(response.header.revision ?? 0),
     entries: new Map(found.map((entry) => [entry.key, entry])),
+    endedLeases: await findEndedLeases(leases, (id) => leaseExists(gateway, id, signal)),
   };
+}
+
+function judge(
+  { key, value, lease }: PendingPut,
+  { entries, endedLeases }: CurrentState,
+  overwrites: boolean,
+): Verdict {
+  const current = entries.get(key);
+  return judgeKey({ value, lease: lease ?? current?.lease ?? "0" }, current, { endedLeases, overwrites });
 }
 
 /** Yields the preview so far after each batch. */
@@ -86,26 +105,23 @@ export async function* previewTransfer(
   { signal }: TransferOptions,
 ): AsyncGenerator<Preview> {
   const examples: { key: ByteText; isNew: boolean }[] = [];
-  let preview: Preview = { created: 0, overwritten: 0, same: 0, examples, revision: 0n };
+  const expired: ByteText[] = [];
+  let preview: Preview = { created: 0, overwritten: 0, same: 0, expired, examples, revision: 0n };
   for await (const part of parts(pages(signal))) {
-    const { revision, entries } = await readCurrent(
-      gateway,
-      part.map(({ key }) => key),
-      signal,
-    );
+    const current = await readCurrent(gateway, part, signal);
     let { created, overwritten, same } = preview;
-    for (const { key, value } of part) {
-      const current = entries.get(key);
-      if (current?.value === value) {
-        same++;
-        continue;
+    for (const wanted of part) {
+      const verdict = judge(wanted, current, true);
+      if (verdict === "same") same++;
+      else if (verdict === "expired") expired.push(wanted.key);
+      else {
+        if (verdict === "add") created++;
+        else overwritten++;
+        if (examples.length < examplesMax) examples.push({ key: wanted.key, isNew: verdict === "add" });
       }
-      if (current === undefined) created++;
-      else overwritten++;
-      if (examples.length < examplesMax) examples.push({ key, isNew: current === undefined });
     }
     // Keep the first revision: the preview may have missed changes made while later batches were compared.
-    preview = { created, overwritten, same, examples, revision: preview.revision === 0n ? revision : preview.revision };
+    preview = { created, overwritten, same, expired, examples, revision: preview.revision || current.revision };
     yield preview;
   }
   if (preview.revision === 0n) yield preview;
@@ -121,57 +137,62 @@ interface ApplyOptions extends TransferOptions {
 export async function* applyTransfer(
   gateway: Gateway,
   pages: PendingPutPages,
-  { signal, revision, overwrites }: ApplyOptions,
+  { signal, ...options }: ApplyOptions,
 ): AsyncGenerator<Progress> {
-  let progress: Progress = { written: 0, same: 0, kept: 0, conflicts: [] };
+  let progress = noProgress;
   yield progress;
   for await (const part of parts(pages(signal))) {
     for (let isWritten = false; !isWritten; ) {
       signal.throwIfAborted();
-      const { entries } = await readCurrent(
-        gateway,
-        part.map(({ key }) => key),
-        signal,
-      );
-      const plan = planBatch(part, { entries, revision, overwrites });
-      const outcome = plan.changes.length === 0 ? undefined : await change(gateway, plan.changes);
-      // A concurrent write won. The retry reports its keys as conflicts.
-      if (outcome?.kind === "conflict") continue;
-      isWritten = true;
+      const plan = planBatch(part, await readCurrent(gateway, part, signal), options);
+      // If a concurrent write has won or a lease has ended, the next attempt reports those keys.
+      isWritten = plan.changes.length === 0 || (await tryChanges(gateway, plan.changes));
+      if (!isWritten) continue;
       progress = {
         written: progress.written + plan.changes.length,
         same: progress.same + plan.same,
         kept: progress.kept + plan.kept,
         conflicts: [...progress.conflicts, ...plan.conflicts],
+        expired: [...progress.expired, ...plan.expired],
       };
     }
     yield progress;
   }
 }
 
-interface BatchPlan {
+async function tryChanges(gateway: Gateway, changes: readonly Change[]): Promise<boolean> {
+  try {
+    return (await change(gateway, changes)).kind === "done";
+  } catch (error) {
+    if (isLeaseMissing(error)) return false;
+    throw error;
+  }
+}
+
+interface BatchPlan extends Omit<Progress, "written"> {
   readonly changes: readonly Change[];
-  readonly conflicts: readonly ByteText[];
-  readonly same: number;
-  readonly kept: number;
 }
 
 function planBatch(
   part: readonly PendingPut[],
-  { entries, revision, overwrites }: Pick<CurrentEntries, "entries"> & Omit<ApplyOptions, "signal">,
+  current: CurrentState,
+  { revision, overwrites }: Omit<ApplyOptions, "signal">,
 ): BatchPlan {
   const changes: Change[] = [];
   const conflicts: ByteText[] = [];
+  const expired: ByteText[] = [];
   let same = 0;
   let kept = 0;
   for (const wanted of part) {
-    const current = entries.get(wanted.key);
-    if (current?.value === wanted.value) same++;
-    else if (current !== undefined && current.modRevision > revision) conflicts.push(wanted.key);
-    else if (current !== undefined && !overwrites) kept++;
-    else changes.push({ kind: "put", ...wanted, seenRevision: current?.modRevision ?? 0n });
+    const verdict = judge(wanted, current, overwrites);
+    const seenRevision = current.entries.get(wanted.key)?.modRevision ?? 0n;
+    if (verdict === "same") same++;
+    else if (verdict === "expired") expired.push(wanted.key);
+    else if (seenRevision > revision) conflicts.push(wanted.key);
+    else if (verdict === "kept") kept++;
+    else changes.push({ kind: "put", ...wanted, seenRevision });
   }
-  return { changes, conflicts, same, kept };
+  return { changes, conflicts, expired, same, kept };
 }
 
 interface CopyOptions {
@@ -180,18 +201,18 @@ interface CopyOptions {
   readonly from: ByteText;
   readonly to: ByteText;
   readonly revision: bigint;
-  readonly keepsLeases?: boolean;
+  readonly keepsLeases: boolean;
 }
 
 /** The keys of a range as they were at a revision, under another prefix or the same one. */
 export function copyPages(gateway: Gateway, options: CopyOptions): PendingPutPages {
-  const { range, from, to, revision, keepsLeases = false } = options;
+  const { range, from, to, revision, keepsLeases } = options;
   return async function* (signal) {
     for await (const { entries } of readPages(gateway, { ...range, revision, signal })) {
       yield entries.map(({ key, value, lease }) => ({
         key: (to + key.slice(from.length)) as ByteText,
         value,
-        ...(keepsLeases && lease !== "0" ? { lease } : {}),
+        ...(keepsLeases ? { lease } : {}),
       }));
     }
   };

@@ -184,7 +184,7 @@ export const chinese: Texts = {
   haveDeleted: (_count, shown) => `已删除 ${shown} 个键。`,
   haveRestored: (_count, shown) => `已恢复 ${shown} 个键。`,
   notDeletedChanged: "未删除：这些键在此期间被他人更改。请重新查看。",
-  leasesLost: "其中一些键随租约失效。如果撤销删除，它们恢复后将不再带有租约。",
+  expiredKeys: (_count, shown) => `${shown} 个键的租约已结束，未恢复：`,
   exportJson: "导出",
   exported: (done, total) => `${done} / ${total} 个键`,
   importTitle: "导入",

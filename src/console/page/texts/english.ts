@@ -186,7 +186,8 @@ export const english = {
   haveDeleted: (count: number, shown: string) => `${keys(count, shown)} deleted.`,
   haveRestored: (count: number, shown: string) => `${keys(count, shown)} restored.`,
   notDeletedChanged: "Nothing was deleted: these keys were modified concurrently. Review them and try again.",
-  leasesLost: "Some of these keys are attached to leases. Undoing the deletion restores them without their leases.",
+  expiredKeys: (count: number, shown: string) =>
+    `${keys(count, shown)} left out, because ${count === 1 ? "its lease has" : "their leases have"} ended:`,
   exportJson: "Export",
   exported: (done: string, total: string) => `${done} of ${total} keys`,
   importTitle: "Import",
