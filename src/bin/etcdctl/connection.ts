@@ -149,14 +149,7 @@ export async function withClient(
   invocation: CliInvocation,
   work: (connection: StreamingConnection) => Promise<void>,
 ): Promise<void> {
-  await withClientFor(await loadCommandConfig(invocation), work);
-}
-
-/** @throws {CliError} */
-export async function withClientFor(
-  setting: CommandConfig,
-  work: (connection: StreamingConnection) => Promise<void>,
-): Promise<void> {
+  const setting = await loadCommandConfig(invocation);
   const { Client } = await import("../../client/core/index.ts");
   await withAuthenticated(
     setting,
