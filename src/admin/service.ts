@@ -1,5 +1,4 @@
 // The systemd service of a member.
-import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
 import {
   findJoinedCommand,
@@ -9,7 +8,9 @@ import {
   serviceFiles,
   splitPair,
 } from "../platform/config/index.ts";
+import type { Captured } from "./capture.ts";
 import { recordChange } from "./durable-changes.ts";
+import { system } from "./system.ts";
 import { WaitNotes } from "./waiting.ts";
 
 const statusIntervalMs = 2_000;
@@ -106,7 +107,7 @@ async function readArguments(name: string, joined: string): Promise<string[] | u
   const [count, ...rest] = (await readBusProperty(name, "ExecStart")).slice(3);
   const argv = rest.slice(0, Number(count));
   if (isSame(argv)) return argv;
-  const { stdout } = await capture("systemd-analyze", ["dump", `${name}.service`]);
+  const { stdout } = await system().capture("systemd-analyze", ["dump", `${name}.service`]);
   return [...stdout.matchAll(/Command Line: (.*)/g)].map((match) => parseStringList(match[1]!)).find(isSame);
 }
 
@@ -115,12 +116,12 @@ async function readBusProperty(name: string, property: string): Promise<string[]
   const bus = "org.freedesktop.systemd1";
   const label = `${name}.service`.replace(/[^a-z0-9]/gi, (char) => `_${char.charCodeAt(0).toString(16)}`);
   const args = ["get-property", bus, `/org/freedesktop/systemd1/unit/${label}`, `${bus}.Service`, property];
-  return parseStringList((await capture("busctl", args)).stdout.trim());
+  return parseStringList((await system().capture("busctl", args)).stdout.trim());
 }
 
 /** What systemd and the unit's processes have logged last. */
 export async function readJournalTail(name: string): Promise<string> {
-  return (await capture("journalctl", ["--quiet", "--output=cat", "--lines=8", "--unit", name])).stdout.trim();
+  return (await system().capture("journalctl", ["--quiet", "--output=cat", "--lines=8", "--unit", name])).stdout.trim();
 }
 
 /** @throws {Error} */
@@ -130,27 +131,6 @@ export async function runSystemctl(args: readonly string[]): Promise<void> {
   throw new Error(`systemctl ${args.join(" ")}: ${stderr.trim() || `exit status ${exitCode}`}`);
 }
 
-interface Captured {
-  readonly exitCode: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
 function systemctl(args: readonly string[]): Promise<Captured> {
-  return capture("systemctl", args);
-}
-
-/** The exit code is 127 if the program cannot be started. */
-function capture(program: string, args: readonly string[]): Promise<Captured> {
-  return new Promise((resolve) => {
-    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
-    const texts = { stdout: "", stderr: "" };
-    for (const name of ["stdout", "stderr"] as const) {
-      child[name].setEncoding("utf8").on("data", (text: string) => {
-        texts[name] += text;
-      });
-    }
-    child.once("error", ({ message }) => resolve({ exitCode: 127, stdout: "", stderr: message }));
-    child.once("close", (code) => resolve({ exitCode: code ?? 1, ...texts }));
-  });
+  return system().capture("systemctl", args);
 }

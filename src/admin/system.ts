@@ -10,6 +10,7 @@ import {
   resolveClientSettings,
   type UnaryCaller,
 } from "../client/light/index.ts";
+import type { capture } from "./capture.ts";
 import type { checkConf } from "./check-conf.ts";
 import type { runChild } from "./run-child.ts";
 
@@ -25,6 +26,7 @@ export interface System {
   /** Sends a GET request to the first endpoint. @throws {Error} without a complete response */
   httpGet(options: ClientOptions, request: Omit<Parameters<typeof httpGet>[1], "tls">): ReturnType<typeof httpGet>;
   readonly runChild: typeof runChild;
+  readonly capture: typeof capture;
   readonly checkConf: typeof checkConf;
 }
 
@@ -39,6 +41,7 @@ const realSystem: System = {
     return httpGet(endpoints[0]!, { ...request, tls });
   },
   runChild: async (...args) => (await import("./run-child.ts")).runChild(...args),
+  capture: async (...args) => (await import("./capture.ts")).capture(...args),
   checkConf: async (...args) => (await import("./check-conf.ts")).checkConf(...args),
 };
 

@@ -1,5 +1,4 @@
 // The queries that a restore sends to this machine's member and to its peers.
-import { setTimeout as pause } from "node:timers/promises";
 import type { ClientOptions } from "../../client/light/index.ts";
 import type { ListedMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
@@ -10,6 +9,7 @@ import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { getPeerTls, localPeerUrls, type PeerState, queryPeer, queryPeerState } from "../peer-queries.ts";
 import type { Service } from "../service.ts";
+import { system } from "../system.ts";
 
 const requestTimeoutMs = 3_000;
 const pauseMs = 200;
@@ -64,31 +64,31 @@ export class LocalMember {
 
   /** Waits for the peer port, at which `restore --like` finds the member. Returns early if the service fails. */
   async untilListening({ service, signal, limitMs }: Pick<Waiting, "service" | "signal" | "limitMs">): Promise<void> {
-    const deadline = performance.now() + Math.min(limitMs, listenMsMax);
-    while (!signal.aborted && performance.now() < deadline && !(await service.isFailed())) {
+    const deadline = system().monotonicMs() + Math.min(limitMs, listenMsMax);
+    while (!signal.aborted && system().monotonicMs() < deadline && !(await service.isFailed())) {
       const clusterIds = await Promise.all(localPeerUrls(this.#settings).map((url) => this.#clusterAt(url)));
       if (clusterIds.some((id) => id !== undefined)) return;
-      await pause(pauseMs);
+      await system().sleep(pauseMs);
     }
   }
 
   async untilHealthy({ members, service, signal, limitMs, onForeignMember }: Waiting) {
-    const deadline = performance.now() + limitMs;
+    const deadline = system().monotonicMs() + limitMs;
     const known = new Set<string>();
-    for (let othersMs = performance.now() + othersEveryMs; ; ) {
+    for (let othersMs = system().monotonicMs() + othersEveryMs; ; ) {
       if (signal.aborted) return "interrupted";
       const health = await this.#get("/health").catch(() => undefined);
       if (health?.status === 200) return "healthy";
       if (await service.isFailed()) return "failed";
-      if (performance.now() > deadline) return "late";
-      if (performance.now() > othersMs) {
+      if (system().monotonicMs() > deadline) return "late";
+      if (system().monotonicMs() > othersMs) {
         for (const name of await this.#findForeignMembers(members)) {
           if (!known.has(name)) onForeignMember(name);
           known.add(name);
         }
-        othersMs = performance.now() + othersEveryMs;
+        othersMs = system().monotonicMs() + othersEveryMs;
       }
-      await pause(pauseMs);
+      await system().sleep(pauseMs);
     }
   }
 

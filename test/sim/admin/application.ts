@@ -1,4 +1,5 @@
 // A client with keys and leases of its own, and the model of what it has been acknowledged.
+import { writeFileSync } from "node:fs";
 import type { Client } from "../../../src/client/core/index.ts";
 import { ClientError, prefixRange } from "../../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -62,6 +63,10 @@ export class Application {
       if (!error.message.includes("lease not found")) throw error;
     });
     this.#revoked.add(id);
+  }
+
+  async saveSnapshot(path: string): Promise<void> {
+    writeFileSync(path, Buffer.concat(await Array.fromAsync(this.#client.snapshot(), ({ blob }) => blob)));
   }
 
   /** The model's keys, without those whose lease has been revoked. */

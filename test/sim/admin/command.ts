@@ -9,6 +9,7 @@ import { findServer, openClient, toUrl } from "./client.ts";
 import { type Files, readFiles, restoreFiles } from "./files.ts";
 import type { Host } from "./host.ts";
 import { getPage } from "./pages.ts";
+import { runServiceCommand } from "./service.ts";
 import type { Site } from "./site.ts";
 
 export type Program = typeof runEtcdctl;
@@ -71,6 +72,7 @@ export class Command {
     const [site, host] = [this.#site, this.#host];
     site.trace.add(site.mask(`${host.name}$ etcdctl ${args.join(" ")}`));
     this.#release = site.loop.hold();
+    await host.publishData();
     const exit = await commands
       .run(this, () => withSystem(this.#createSystem(), () => program(args, this.#createIo())))
       .catch((error: unknown) => {
@@ -148,6 +150,10 @@ export class Command {
         const text = words.at(-1)!;
         const isDone = await this.#effect(text, () => this.#hooks.runShell(text));
         return isDone ? { kind: "succeeded" } : { kind: "failed", exitCode: 1, text: "exit status 1" };
+      },
+      capture: (program, args) => {
+        const run = () => runServiceCommand(this.#host, [program, ...args]);
+        return /^(stop|start)$/.test(args[0]!) ? this.#effect(`${program} ${args[0]}`, run) : this.#wait(run);
       },
       checkConf: async () => ({ startable: true, findings: [] }),
     };

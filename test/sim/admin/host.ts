@@ -11,6 +11,7 @@ import { decodeMembers } from "../../../src/store/membership/index.ts";
 import { drawClockFaults, optionsOf } from "../cluster/plan.ts";
 import { dirs, Machine, type MachineDeps, type Running } from "../world/machine.ts";
 import { serveClients } from "./client-port.ts";
+import { copyFromDisk, copyToDisk } from "./data-files.ts";
 import { shakeHands, type TlsFiles } from "./tls.ts";
 import type { World } from "./world.ts";
 
@@ -29,7 +30,7 @@ interface Data {
 
 /**
  * A machine whose service starts a member from the settings file in its directory. The data directory is real too, but
- * has only what commands read: the IDs at the start of the WAL, and the peers file.
+ * without `hasService` it has only the IDs at the start of the WAL, and the peers file.
  */
 export class Host {
   readonly name: string;
@@ -45,6 +46,8 @@ export class Host {
   /** A firewall rejects clients. Members still reach it. */
   rejectsClients = false;
   proxies: readonly ProxyContact[] = [];
+  /** Commands can stop and start its member, and find all of the member's data in the real directory. */
+  hasService = false;
   readonly #site: Site;
   readonly #disks: Data[] = [];
   #machine: Machine | undefined;
@@ -121,6 +124,12 @@ export class Host {
   reaches(other: Host, peerUrl: string): boolean {
     if (!other.listensAt(peerUrl, "listenPeerUrls")) return false;
     return peerUrl.startsWith("http:") || shakeHands(this.tls, other.tls, new URL(peerUrl).hostname) !== undefined;
+  }
+
+  /** Brings the real data directory up to date, if it has the data of the last start. */
+  async publishData(): Promise<void> {
+    const data = this.hasService ? this.#findData() : undefined;
+    if (data !== undefined) await copyFromDisk(data.machine.disks.files, this.at("data/member"));
   }
 
   start(): void {
@@ -201,7 +210,7 @@ export class Host {
     const { settings } = resolution!;
     const missing = [settings.certFile, settings.trustedCaFile].find((file) => file !== "" && !existsSync(file));
     if (missing !== undefined) throw new BootstrapError(`${missing} is missing`);
-    const data = this.#findData() ?? (await this.#bootstrap(resolution!));
+    const data = this.#findData() ?? (await this.#createData(resolution!));
     const { machine } = data;
     if (machine.isRetired) throw new BootstrapError("it was removed from its cluster");
     [this.settings, this.#machine, this.#closePort] = [settings, machine, undefined];
@@ -222,17 +231,15 @@ export class Host {
     this.#site.forgetLogs();
   }
 
-  async #bootstrap(resolution: RunResolution): Promise<Data> {
+  #findCluster(resolution: RunResolution): ReturnType<typeof findCluster> {
     const site = this.#site;
-    const { loop, random, network, trace, count, plan, clock } = site;
-    const { settings } = resolution;
-    this.settings = settings;
+    const { network, clock } = site;
     const query = (url: string): Host => {
       const host = site.at(new URL(url).hostname);
       if (host === undefined || !this.reaches(host, url)) throw new Error("connection refused");
       return host;
     };
-    const found = await findCluster(resolution, {
+    return findCluster(resolution, {
       ...{ clock, logger: silent, lookupHost: async (host) => [host], lookupSrv: async () => [] },
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),
       peers: {
@@ -240,6 +247,16 @@ export class Host {
         clusterVersion: async (url) => network.endpoint(query(url).memberId!)!.handler.clusterVersion(),
       },
     });
+  }
+
+  /** A new disk, which is empty or has what a restore has put into the real directory. */
+  async #createData(resolution: RunResolution): Promise<Data> {
+    const site = this.#site;
+    const { loop, random, network, trace, count, plan } = site;
+    const { settings } = resolution;
+    this.settings = settings;
+    const isRestored = existsSync(this.at("data/member/store"));
+    const found = isRestored ? {} : await this.#findCluster(resolution);
     const options = { ...optionsOf(0, plan), ...found, name: settings.name };
     const deps: MachineDeps = {
       ...{ loop, random, network, trace, count, repairsData: false },
@@ -257,6 +274,10 @@ export class Host {
     machine.disks.preallocatedBytesMax = 64 << 10;
     const data = { machine, options };
     this.#disks.push(data);
+    if (isRestored) {
+      await copyToDisk(this.at("data/member"), machine.disks.files);
+      writeFileSync(this.at("data/member/DISK"), String(this.#disks.indexOf(data)));
+    }
     return data;
   }
 

@@ -1,9 +1,11 @@
 // The HTTP pages that commands read. Their content comes from the real member.
+import { existsSync, readFileSync } from "node:fs";
 import { digestCaState } from "../../../src/admin/certs/ca-state.ts";
 import type { System } from "../../../src/admin/system.ts";
 import type { ClientOptions } from "../../../src/client/light/index.ts";
 import { etcdVersion, formatHexId, type TlsReport, withTls } from "../../../src/platform/base/index.ts";
 import { classifyListeners } from "../../../src/platform/config/index.ts";
+import { restoreNotePath } from "../../../src/platform/host/index.ts";
 import { findServer, toUrl } from "./client.ts";
 import type { Host } from "./host.ts";
 import { readCa } from "./shared-ca.ts";
@@ -42,7 +44,11 @@ const reportVersion = (site: Site, host: Host): object => ({
 const peerPages: Pages = {
   "/version": reportVersion,
   "/members": (site, host) => handlerOf(site, host).membersJson(),
-  "/appliance/state": (site, host) => handlerOf(site, host).state(),
+  "/appliance/state"(site, host) {
+    const note = restoreNotePath(host.at("data"));
+    const restored = existsSync(note) ? JSON.parse(readFileSync(note, "utf8")) : undefined;
+    return { ...handlerOf(site, host).state(), restored };
+  },
   "/appliance/proxies": (_, { proxies }) => proxies,
   "/appliance/ca"(_, host) {
     if (!host.settings!.autoRenewCerts) return undefined;
@@ -59,11 +65,13 @@ const peerPages: Pages = {
 
 const clientPages: Pages = {
   "/version": reportVersion,
+  "/health": (_, { member }) => (member!.raft.leader === 0n ? undefined : { health: "true" }),
   "/metrics"(site, host) {
     const own = host.memberId!;
     const peers = host.members.filter(({ id }) => id !== own);
     return [
       `process_start_time_seconds ${host.startedAtSeconds}`,
+      `etcd_debugging_mvcc_current_revision ${handlerOf(site, host).state().revision}`,
       ...(host.isUpstream ? [] : ["nodejs_eventloop_utilization 0"]),
       ...peers.map(({ id }) => {
         const isActive = site.network.openSinceMs(own, id) !== undefined;

@@ -5,6 +5,7 @@ import { awaitHealthy, clientUrlOf, issueCertificate, makeLeader } from "./clust
 import type { Outcome } from "./command.ts";
 import type { Host } from "./host.ts";
 import { restartFlags, sshFlags } from "./operator.ts";
+import { restore } from "./restore-story.ts";
 import { addressOf } from "./site.ts";
 import { type Story, serialOf } from "./story.ts";
 import { undo } from "./undo-story.ts";
@@ -272,4 +273,5 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   "enable-tls": enableTls,
   refusals: (story) => pick(story.site.random, [removeLiveMember, removeLiveMember, abandonRecovery])(story),
   undo,
+  restore,
 };
