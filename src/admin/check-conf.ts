@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { type Finding, nodeFlags } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
 import type { Environment } from "./run-child.ts";
-import { findUnitName, listInstanceVariables } from "./service.ts";
+import { findUnitName, listInstanceVariables } from "./unit-name.ts";
 
 export interface CheckResult {
   readonly startable: boolean;

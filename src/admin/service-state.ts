@@ -6,8 +6,8 @@ import { splitPair } from "../platform/config/index.ts";
 import { backupVariablePrefix } from "./backup/settings.ts";
 import { ioFailure } from "./error.ts";
 import { isBootstrapVariable } from "./init/operator-settings.ts";
-import { findUnitName } from "./service.ts";
 import { MachineConfig } from "./settings/machine-config.ts";
+import { findUnitName } from "./unit-name.ts";
 
 export interface ServiceState {
   readonly unit: string;

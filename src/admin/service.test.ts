@@ -3,7 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { explainStart, findUnitName, listInstanceVariables } from "./service.ts";
+import { explainStart } from "./service.ts";
+import { findUnitName, listInstanceVariables } from "./unit-name.ts";
 import { withWaitNotes } from "./waiting.ts";
 
 test("a settings file belongs to the unit that reads it", () => {

@@ -1,11 +1,9 @@
 // The systemd service of a member.
-import { basename, dirname } from "node:path";
 import {
   findJoinedCommand,
   parseServiceUnit,
   parseStringList,
   type ServiceUnit,
-  serviceFiles,
   splitPair,
 } from "../platform/config/index.ts";
 import type { Captured } from "./capture.ts";
@@ -23,19 +21,6 @@ export interface Service {
   stop(): Promise<void>;
   /** Does not wait for readiness, which may depend on other members. @throws {Error} */
   start(): Promise<void>;
-}
-
-/** The service that reads a settings file; undefined for a file that none of the installed units reads. */
-export function findUnitName(file: string): string | undefined {
-  if (serviceFiles.includes(file)) return "etcd";
-  const isInstance = dirname(file) === dirname(serviceFiles[0]!) && file.endsWith(".conf");
-  return isInstance ? `etcd@${basename(file, ".conf")}` : undefined;
-}
-
-/** Returns the variables that the unit `etcd@NAME` sets before it reads this file, or none for other files. */
-export function listInstanceVariables(file: string): Record<string, string> {
-  const name = findUnitName(file)?.match(/^etcd@(.+)/)?.[1];
-  return name === undefined ? {} : { ETCD_NAME: name, ETCD_DATA_DIR: `/var/lib/etcd/${name}` };
 }
 
 /** Undefined if systemd does not run here, or has no such service. */

@@ -10,10 +10,11 @@ import { AdminError } from "../error.ts";
 import { type JoinPlan, joinSettings } from "../init/plan.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import type { Environment } from "../run-child.ts";
-import { explainStart, findUnitName } from "../service.ts";
+import { explainStart } from "../service.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
 import { system } from "../system.ts";
+import { findUnitName } from "../unit-name.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 
 type Role = "member" | "proxy";

@@ -25,7 +25,7 @@ import type { Host } from "../init/plan.ts";
 import { type PeerView, queryOwnViews, queryPeerViews } from "../observe/peer-members.ts";
 import { getPeerTls, type PeerTls } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
-import { findUnitName } from "../service.ts";
+import { findUnitName } from "../unit-name.ts";
 import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";

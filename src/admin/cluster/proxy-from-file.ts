@@ -6,7 +6,7 @@ import { certificateDirectory } from "../certs/host-settings.ts";
 import { verifyProxy } from "../doctor/verify-host.ts";
 import { AdminError } from "../error.ts";
 import { type ProxyPlan, proxySettings } from "../init/plan.ts";
-import { findUnitName } from "../service.ts";
+import { findUnitName } from "../unit-name.ts";
 import { finishSetup } from "./finish-setup.ts";
 import { planForgetting } from "./former-cluster.ts";
 import type { ProxyJoinFile } from "./join-file.ts";

@@ -11,8 +11,9 @@ import { serviceFile } from "../init/plan.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import type { Reporter } from "../reporter.ts";
 import type { Environment } from "../run-child.ts";
-import { explainStart, findUnitName } from "../service.ts";
+import { explainStart } from "../service.ts";
 import { system } from "../system.ts";
+import { findUnitName } from "../unit-name.ts";
 
 /** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
 const plainWord = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;

@@ -20,7 +20,8 @@ import { checkMachine } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import { getPeerTls, localPeerUrls, queryPeerState } from "../peer-queries.ts";
 import type { Environment } from "../run-child.ts";
-import { findUnitName, showUnit } from "../service.ts";
+import { showUnit } from "../service.ts";
+import { findUnitName } from "../unit-name.ts";
 import { finding } from "./catalog.ts";
 import { type ClusterFacts, isRunning } from "./facts.ts";
 

@@ -1,8 +1,8 @@
 // The next steps after the file is written. Pure functions.
 
 import { shellQuote } from "../../platform/base/index.ts";
-import { findUnitName } from "../service.ts";
 import { quotedValue } from "../settings/edit-conf.ts";
+import { findUnitName } from "../unit-name.ts";
 import { isOnNetwork } from "./exposure.ts";
 import { type ClusterPlan, clusterSettings, type Plan, url } from "./plan.ts";
 import type { TlsSetup } from "./secure-cluster.ts";

@@ -31,11 +31,13 @@ import {
   replaceMember,
   resolveAccount,
   restoreNotePath,
+  resumeReplacement,
 } from "../../platform/host/index.ts";
 import type { StoredAccounts } from "../../store/datadir/index.ts";
 import { recordChange } from "../durable-changes.ts";
 
 const unfinishedName = "restored";
+const swappedNames = /^(member|\.lock)$/;
 /** What a restore creates in `member`, `member/snap` and `member/store`. */
 const restoredNames = /^(wal|snap|store|RESTORED|CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|[\da-f-]+\.(snap|seg|ldb|log))$/;
 
@@ -113,6 +115,14 @@ export class MemberData {
     this.#storeDisk = await findStoreDisk(this.dataDir);
   }
 
+  /** Completes the swap of an interrupted command, if there is one. */
+  async resumeReplacement(): Promise<void> {
+    if (!(await isReplacementUnfinished(this.dataDir))) return;
+    await this.#locked(() => resumeReplacement(this.#location));
+    recordChange("the restored data is in place");
+    await this.#handOver(swappedNames);
+  }
+
   /** Undefined if the current data does not come from a restore. */
   async note(): Promise<RestoreNote | undefined> {
     if (await isReplacementUnfinished(this.dataDir).catch(() => false)) return undefined;
@@ -157,10 +167,7 @@ export class MemberData {
    * @throws {Error} without changing anything, if a member is using the data
    */
   async replace(time: string): Promise<Replacement> {
-    const { memberTools, withStoppedMember } = await import("../../store/datadir/index.ts");
-    const locked = <T>(work: () => Promise<T>): Promise<T> =>
-      withStoppedMember({ ...this.#location, tools: memberTools({ stderr: quiet }) }, work);
-    const { keptAt, putBack } = await locked(() =>
+    const { keptAt, putBack } = await this.#locked(() =>
       replaceMember(this.#location, {
         built: this.unfinished.dataDir,
         label: `before-${time}`,
@@ -168,11 +175,16 @@ export class MemberData {
       }),
     );
     recordChange("the restored data is in place");
-    await this.#handOver(/^(member|\.lock)$/).catch(async (error: unknown) => {
-      await locked(putBack);
+    await this.#handOver(swappedNames).catch(async (error: unknown) => {
+      await this.#locked(putBack);
       throw error;
     });
-    return { keptAt: keptAt.join(" and "), putBack: () => locked(putBack) };
+    return { keptAt: keptAt.join(" and "), putBack: () => this.#locked(putBack) };
+  }
+
+  async #locked<T>(work: () => Promise<T>): Promise<T> {
+    const { memberTools, withStoppedMember } = await import("../../store/datadir/index.ts");
+    return withStoppedMember({ ...this.#location, tools: memberTools({ stderr: quiet }) }, work);
   }
 
   /**

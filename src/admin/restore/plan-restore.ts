@@ -1,38 +1,22 @@
-// Plans the restore of this machine's member. Planning does not change the member or its data.
-
+// Decides what the restore of this machine's member does. Pure functions.
 import { basename } from "node:path";
-import type { ClientOptions } from "../../client/light/index.ts";
-import { formatHexId, type ListedMember } from "../../platform/base/index.ts";
+import { formatHexId, type ListedMember, raisedAbove } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { isOperationalError } from "../backup/operation.ts";
-import type { ChosenPoint, RestoreTarget } from "../backup/recorded.ts";
-import { DependentUnits } from "../dependent-units.ts";
-import { AdminError } from "../error.ts";
+import type { RestoredPoint } from "../../store/datadir/index.ts";
+import type { ChosenPoint } from "../backup/recorded.ts";
+import { AdminError, invalidArgument } from "../error.ts";
 import type { KnownMembers } from "../observe/known-members.ts";
-import { getPeerTls, queryPeerState } from "../peer-queries.ts";
-import { findService, findUnitName, type Service } from "../service.ts";
-import { MachineConfig } from "../settings/machine-config.ts";
-import { type AuthEffect, predictAuthEffect } from "./auth-effect.ts";
-import { type BackupLookup, findPoint } from "./find-point.ts";
+import type { AuthEffect } from "./auth-effect.ts";
 import type { Model } from "./like-member.ts";
-import { MemberData, type RestoreNote } from "./member-data.ts";
-import { LocalMember } from "./query-members.ts";
+import type { RestoreNote } from "./member-data.ts";
+import type { RestoredOther } from "./query-members.ts";
 import { formatMembers } from "./restored-members.ts";
 
 /** The limit of `replacedIds`, which is enough for several attempts at restoring the largest cluster. */
 const replacedIdsMax = 64;
 
-type RestoreSource =
-  | { readonly kind: "file"; readonly path: string }
-  | { readonly kind: "backups"; readonly lookup: BackupLookup; readonly target: RestoreTarget };
-
-/** @throws {AdminError} */
-export function resolveRestoreSource(source: RestoreSource): Promise<ChosenPoint> {
-  const point = source.kind === "file" ? readSnapshotPoint(source.path) : findPoint(source.lookup, source.target);
-  return point.catch(rethrowAsFailedRestore);
-}
-
-interface PlanOptions {
+/** Which member is restored, and from what. */
+export interface RestoreSubject {
   /** The member's settings file. */
   readonly memberFile: string;
   readonly settings: Settings;
@@ -44,21 +28,13 @@ interface PlanOptions {
   readonly model: Model | undefined;
   /** The restore point, or undefined if the data is copied from `model`. */
   readonly chosen: ChosenPoint | undefined;
-  /** The systemd unit of the member. It defaults to the unit that reads the settings file. */
-  readonly serviceName: string | undefined;
-  /** The options for requests to this machine's member. */
-  readonly clientOptions: ClientOptions;
 }
 
-export interface RestorePlan extends Omit<PlanOptions, "serviceName" | "clientOptions"> {
-  /** The IDs, in hex, of members that have data from before this restore. */
-  readonly replacedIds: readonly string[];
-  /** The names of the other members of the restored cluster. */
-  readonly others: readonly string[];
-  readonly service: Service | undefined;
+export interface RestoreFacts extends RestoreSubject {
+  readonly dataDir: string;
+  /** Undefined if systemd does not run the member. */
+  readonly serviceName: string | undefined;
   readonly serviceNotes: readonly string[];
-  readonly data: MemberData;
-  readonly member: LocalMember;
   /** The revision of the running member; undefined if it does not respond. */
   readonly currentRevision: number | undefined;
   /** Undefined if the data is copied from `model`. */
@@ -70,73 +46,103 @@ export interface RestorePlan extends Omit<PlanOptions, "serviceName" | "clientOp
   readonly hasOldQuorum: boolean;
 }
 
-/** The service, whose start also starts the units that have stopped with it. */
-async function planService(name: string | undefined): Promise<Pick<RestorePlan, "service" | "serviceNotes">> {
-  const service = name === undefined ? undefined : await findService(name);
-  if (service === undefined) return { service, serviceNotes: [] };
-  const dependents = new DependentUnits(service.name);
-  const stop = (): Promise<void> => dependents.note().then(() => service.stop());
-  const start = (): Promise<void> => service.start().then(() => dependents.start());
-  return { service: { ...service, stop, start }, serviceNotes: await dependents.describe() };
+interface RestoreRequest {
+  /** Part of the new cluster's token, the same on all its machines; may be empty. */
+  readonly token: string;
+  /** The revision after the restore. 0 keeps the restored revision; the default is far above all known revisions. */
+  readonly raiseTo: number | undefined;
+  readonly mayDisableAuth: boolean;
 }
 
-/** Collects the state of the member, its service and its data. @throws {AdminError} */
-export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
-  const { memberFile, settings, members, known, model, chosen, clientOptions } = options;
-  const serviceName = options.serviceName ?? findUnitName(memberFile);
-  try {
-    const account = await (await MachineConfig.read(memberFile)).findAccount();
-    const data = new MemberData(settings.dataDir, settings.walDir, account);
-    const member = new LocalMember(clientOptions, settings);
-    const note = await data.note();
-    const isWritten = note !== undefined && (await data.isWritten());
-    if (model !== undefined) rejectFormerMember(model, { note, isWritten });
-    const knownIds = known.members.flatMap(({ id }) => (id === undefined ? [] : [formatHexId(id)]));
-    // Until a restore is complete, the cluster from before it may still be running.
-    const earlierIds = isWritten ? [] : (note?.replacedIds ?? []);
-    const currentRevision = await member.revision();
-    const predict = async ({ point }: ChosenPoint): Promise<AuthEffect | undefined> => {
-      const stored = await data.readAccounts();
-      // The other members are queried only if this machine's data is gone or unreadable.
-      const otherUrls = typeof stored === "object" ? [] : known.members.flatMap(({ clientUrls }) => clientUrls);
-      const isDown = currentRevision === undefined && otherUrls.length === 0;
-      return predictAuthEffect(point.snapshot, { stored, reported: isDown ? undefined : await member.auth(otherUrls) });
-    };
-    return {
-      memberFile,
-      settings,
-      members,
-      known,
-      model,
-      replacedIds: [...new Set([...knownIds, ...earlierIds])].slice(0, replacedIdsMax),
-      others: members
-        .map(({ name }) => name)
-        .filter((name) => name !== settings.name && name !== "")
-        .sort(),
-      chosen,
-      data,
-      member,
-      note,
-      ...(await planService(serviceName)),
-      currentRevision,
-      authEffect: chosen && (await predict(chosen)),
-      isWritten,
-      hasOldQuorum: await hasOldQuorum(options),
-    };
-  } catch (error) {
-    return rethrowAsFailedRestore(error);
+export interface RestorePlan extends RestoreFacts, RestoreRequest {
+  /** The IDs, in hex, of members that have data from before this restore. */
+  readonly replacedIds: readonly string[];
+  /** The names of the other members of the restored cluster. */
+  readonly others: readonly string[];
+  /**
+   * Whether the member already has this data, as far as the backup's name, the revision and the options show. Only
+   * `decideSwap` knows, because it compares the content.
+   */
+  readonly isRepeat: boolean;
+  /** A member that does not respond is started, even if its data is kept. */
+  readonly needsStart: boolean;
+}
+
+/** @throws {AdminError} */
+export function planRestore(facts: RestoreFacts, request: RestoreRequest): RestorePlan {
+  const { known, members, model, note, isWritten, settings } = facts;
+  if (model !== undefined) rejectFormerMember(model, facts);
+  const knownIds = known.members.flatMap(({ id }) => (id === undefined ? [] : [formatHexId(id)]));
+  // Until a restore is complete, the cluster from before it may still be running.
+  const earlierIds = isWritten ? [] : (note?.replacedIds ?? []);
+  return {
+    ...facts,
+    ...request,
+    // With --like, the operator has decided at the first member.
+    mayDisableAuth: request.mayDisableAuth || model !== undefined,
+    replacedIds: [...new Set([...knownIds, ...earlierIds])].slice(0, replacedIdsMax),
+    others: members
+      .map(({ name }) => name)
+      .filter((name) => name !== settings.name && name !== "")
+      .sort(),
+    isRepeat: isRepeat(facts, request),
+    needsStart: facts.serviceName !== undefined && facts.currentRevision === undefined,
+  };
+}
+
+function isRepeat(facts: RestoreFacts, { token, raiseTo }: RestoreRequest): boolean {
+  const { chosen, model, note, isWritten } = facts;
+  if (note === undefined) return false;
+  if (model !== undefined) return isKept(facts, model.restored.token);
+  const isSamePoint = note.revision === chosen?.revision && note.backup === basename(chosen.point.snapshot);
+  const hasSameOptions = note.name === token && (raiseTo === undefined || raiseTo === (note.raisedTo ?? 0));
+  return !isWritten && isSamePoint && hasSameOptions && isKept(facts, note.token);
+}
+
+/** @throws {AdminError} if the member is running and the restore has no way to stop it */
+export function checkStoppable({ serviceName, currentRevision }: RestorePlan): void {
+  if (serviceName !== undefined || currentRevision === undefined) return;
+  throw new AdminError("restore failed: etcd is running, but not as a systemd service; stop it first");
+}
+
+/** The revision at which the cluster continues after restoring `revision`; undefined to keep that. @throws {AdminError} */
+export function chooseRaise(plan: RestorePlan, revision: number): number | undefined {
+  const { currentRevision = 0, isWritten, note, raiseTo, token } = plan;
+  if (raiseTo === 0) return undefined;
+  if (raiseTo !== undefined) {
+    if (raiseTo > revision) return raiseTo;
+    throw invalidArgument(`--raise-to must be above the restored revision ${revision}: ${raiseTo}`);
   }
+  // A repeated restore must produce the same result, so that it is recognized as a repeat. Once a completed one has
+  // been written to, the same command is a new restore: it continues at a higher revision, which also gives it
+  // another token.
+  const mayRepeat = note?.name === token && (!isWritten || note.isUnconfirmed === true);
+  if (mayRepeat && note.revision === revision) return note.raisedTo;
+  return raisedAbove(Math.max(currentRevision, note?.raisedTo ?? 0, revision));
 }
 
-async function hasOldQuorum({ known, model, settings }: PlanOptions): Promise<boolean> {
-  const voters = known.members.filter(({ isLearner }) => !isLearner);
-  const areOld = voters.map(async ({ id, peerUrls }) => {
-    const state = await queryPeerState(getPeerTls(settings), peerUrls[0]!);
-    // Upstream responds without a state.
-    if (typeof state === "string") return state === "unknown";
-    return state.clusterId !== model?.clusterId && (id === undefined || state.member === formatHexId(id));
-  });
-  return (await Promise.all(areOld)).filter(Boolean).length > voters.length / 2;
+/**
+ * Decides whether the data that has been built replaces the current data.
+ * @param others - The members that have been restored already.
+ * @throws {AdminError} if the restored data would not form the intended cluster
+ */
+export function decideSwap(
+  plan: RestorePlan,
+  restored: RestoredPoint,
+  others: readonly RestoredOther[],
+): "keep" | "replace" {
+  if (plan.model === undefined) rejectWrittenData(plan, restored);
+  // A store that was copied from another member contains that member's data and member list, so it needs no check.
+  if (plan.chosen !== undefined) rejectDifferentData(others, { ...restored, members: formatMembers(plan.members) });
+  return isKept(plan, restored.token) ? "keep" : "replace";
+}
+
+/** Whether the current data already belongs to the restored cluster with this token, and can thus be kept. */
+function isKept({ members, model, note }: RestoreFacts, token: string): boolean {
+  if (note?.token !== token) return false;
+  // Once the cluster has run, its membership may have changed, so the member list is not compared.
+  const hasRun = model !== undefined && model.own.clientUrls.length > 0;
+  return hasRun || note.members === undefined || note.members === formatMembers(members);
 }
 
 /**
@@ -144,10 +150,7 @@ async function hasOldQuorum({ known, model, settings }: PlanOptions): Promise<bo
  * the entries that it has acknowledged, which breaks raft's safety.
  * @throws {AdminError}
  */
-function rejectFormerMember(
-  { label, own, restored }: Model,
-  { note, isWritten }: Pick<RestorePlan, "note" | "isWritten">,
-) {
+function rejectFormerMember({ label, own, restored }: Model, { note, isWritten }: RestoreFacts): void {
   const advice = `Nothing was changed. To restore the cluster again, restore ${label} first`;
   if (note?.token === restored.token) {
     if (!isWritten || note.isUnconfirmed === true) return;
@@ -159,33 +162,31 @@ function rejectFormerMember(
   );
 }
 
-/** Whether the current data already belongs to the restored cluster with this token, and can thus be kept. */
-export function isKept({ members, model, note }: RestorePlan, token: string): boolean {
-  if (note?.token !== token) return false;
-  // Once the cluster has run, its membership may have changed, so the member list is not compared.
-  const hasRun = model !== undefined && model.own.clientUrls.length > 0;
-  return hasRun || note.members === undefined || note.members === formatMembers(members);
+/**
+ * Rejects a restore that has the token of the current data if that data has since been written to. With the same token,
+ * the member would rejoin the cluster that has those writes, and get them back.
+ * @throws {AdminError}
+ */
+function rejectWrittenData({ isWritten, note }: RestorePlan, { token }: RestoredPoint): void {
+  if (!isWritten || note?.token !== token) return;
+  throw new AdminError(
+    `this member was restored to the same point at ${note.restoredAt}, and has been written to since. Nothing was changed. To drop those writes, pass a new --token, the same on all machines`,
+  );
 }
 
-/** @throws {AdminError} if the member is running and the restore has no way to stop it */
-export function checkStoppable({ service, currentRevision }: RestorePlan): void {
-  if (service !== undefined || currentRevision === undefined) return;
-  throw new AdminError("restore failed: etcd is running, but not as a systemd service; stop it first");
-}
-
-export function rethrowAsFailedRestore(error: unknown): never {
-  if (error instanceof AdminError || !isOperationalError(error)) throw error;
-  throw new AdminError(`restore failed: ${error.message}`, { cause: error });
-}
-
-/** The restore point of a snapshot file, without recorded changes. */
-async function readSnapshotPoint(path: string): Promise<ChosenPoint> {
-  const { readSnapshotFacts } = await import("../../store/datadir/index.ts");
-  const { revision, writtenAt } = await readSnapshotFacts(path);
-  return {
-    backup: { name: basename(path), revision, takenAtMs: writtenAt.getTime() },
-    revision,
-    atMs: undefined,
-    point: { snapshot: path, withOpenFiles: (work) => work(), async *changes() {}, leaseTtl: () => undefined },
-  };
+/** @throws {AdminError} if another member was restored with different data (another token) or another member list */
+function rejectDifferentData(
+  others: readonly RestoredOther[],
+  { revision, token, members }: { readonly revision: number; readonly token: string; readonly members: string },
+): void {
+  const other = others.find(({ restored }) => restored.token !== token || (restored.members ?? members) !== members);
+  if (other === undefined) return;
+  const { name, restored } = other;
+  let what = `revision ${restored.revision}, and this would be revision ${revision}`;
+  if (restored.token === token) what = `a cluster of ${restored.members}, and this would be one of ${members}`;
+  else if (restored.revision === revision)
+    what = `revision ${revision}, but the backups here have different data for it`;
+  throw new AdminError(
+    `${name} has been restored to ${what}. Members with different data cannot form a cluster, so nothing was changed. To restore the same data as ${name}: etcdctl restore --like ${name}`,
+  );
 }

@@ -12,7 +12,7 @@ import { type CaPlace, caFileName } from "../certs/ca-file.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { type BackupLookup, locateBackups } from "./find-point.ts";
-import { rethrowAsFailedRestore } from "./plan-restore.ts";
+import { rethrowAsFailedRestore } from "./observe-restore.ts";
 
 interface FoundCluster extends ClusterFile {
   readonly name: string;

@@ -2,10 +2,9 @@
 import type { ClientOptions } from "../../client/light/index.ts";
 import type { ListedMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import type { AuthState } from "../../store/datadir/index.ts";
+import type { AuthState, RestoredPoint } from "../../store/datadir/index.ts";
 import { mayQueryAuth, queryAuth } from "../backup/auth-state.ts";
 import { withEndpoint } from "../connection.ts";
-import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { getPeerTls, localPeerUrls, type PeerState, queryPeer, queryPeerState } from "../peer-queries.ts";
 import type { Service } from "../service.ts";
@@ -20,7 +19,10 @@ const listenMsMax = 30_000;
 /** Interval for polling the cluster IDs of the other members. */
 const othersEveryMs = 3_000;
 
+type WaitResult = "healthy" | "other-data" | "failed" | "late" | "interrupted";
+
 interface Waiting {
+  readonly restored: RestoredPoint;
   /** The members of the restored cluster. */
   readonly members: readonly ListedMember[];
   /** Called once for each member that runs with different data. */
@@ -72,13 +74,15 @@ export class LocalMember {
     }
   }
 
-  async untilHealthy({ members, service, signal, limitMs, onForeignMember }: Waiting) {
+  /** Waits until the member is healthy, and has shown whether it runs with the restored data. */
+  async untilHealthy({ members, restored, service, signal, limitMs, onForeignMember }: Waiting): Promise<WaitResult> {
     const deadline = system().monotonicMs() + limitMs;
     const known = new Set<string>();
     for (let othersMs = system().monotonicMs() + othersEveryMs; ; ) {
       if (signal.aborted) return "interrupted";
       const health = await this.#get("/health").catch(() => undefined);
-      if (health?.status === 200) return "healthy";
+      const isRestored = health?.status === 200 ? await this.#runsWith(restored) : undefined;
+      if (isRestored !== undefined) return isRestored ? "healthy" : "other-data";
       if (await service.isFailed()) return "failed";
       if (system().monotonicMs() > deadline) return "late";
       if (system().monotonicMs() > othersMs) {
@@ -90,6 +94,16 @@ export class LocalMember {
       }
       await system().sleep(pauseMs);
     }
+  }
+
+  /** Undefined if the member does not respond. If its peer port cannot be reached, the revision is the only evidence. */
+  async #runsWith({ revision, raisedTo = revision, token }: RestoredPoint): Promise<boolean | undefined> {
+    const tls = getPeerTls(this.#settings);
+    const states = await Promise.all(localPeerUrls(this.#settings).map((url) => queryPeerState(tls, url)));
+    const state = states.find((one) => typeof one !== "string");
+    const current = await this.revision();
+    if (current === undefined) return undefined;
+    return current >= raisedTo && (state === undefined || state.restored?.token === token);
   }
 
   /** Members at these peer addresses that belong to another cluster. */
@@ -120,7 +134,7 @@ export class LocalMember {
 // Checks what the other members were restored from, so that all machines get the same data. Members with different data
 // never form one cluster.
 
-interface RestoredOther {
+export interface RestoredOther {
   readonly name: string;
   readonly restored: NonNullable<PeerState["restored"]>;
 }
@@ -148,22 +162,5 @@ export async function findRestoredOthers(
   const ownCluster = own.find((state) => typeof state !== "string")?.clusterId;
   return found.filter(({ state }) =>
     ownCluster === undefined ? state.leader === "0" : state.clusterId !== ownCluster,
-  );
-}
-
-/** @throws {AdminError} if another member was restored with different data (another token) or another member list */
-export function rejectDifferentData(
-  others: readonly RestoredOther[],
-  { revision, token, members }: { readonly revision: number; readonly token: string; readonly members: string },
-): void {
-  const other = others.find(({ restored }) => restored.token !== token || (restored.members ?? members) !== members);
-  if (other === undefined) return;
-  const { name, restored } = other;
-  let what = `revision ${restored.revision}, and this would be revision ${revision}`;
-  if (restored.token === token) what = `a cluster of ${restored.members}, and this would be one of ${members}`;
-  else if (restored.revision === revision)
-    what = `revision ${revision}, but the backups here have different data for it`;
-  throw new AdminError(
-    `${name} has been restored to ${what}. Members with different data cannot form a cluster, so nothing was changed. To restore the same data as ${name}: etcdctl restore --like ${name}`,
   );
 }

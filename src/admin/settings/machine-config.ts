@@ -21,7 +21,8 @@ import {
 import { type Account, findUnitAccount, isRoot, pathExists, resolveAccount } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, ioFailure } from "../error.ts";
-import { findUnitName, listInstanceVariables, readUnit, unprintable } from "../service.ts";
+import { readUnit, unprintable } from "../service.ts";
+import { findUnitName, listInstanceVariables } from "../unit-name.ts";
 import { writeConf } from "./conf-file.ts";
 import { type ConfValues, editConf, parseConf } from "./edit-conf.ts";
 import { shippedConf } from "./shipped-conf.ts";

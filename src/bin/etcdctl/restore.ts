@@ -5,13 +5,9 @@ import { verifyHost } from "../../admin/doctor/verify-host.ts";
 import { describeMembersSource, findKnownMembers } from "../../admin/observe/known-members.ts";
 import { type AuthEffect, rejectDisabling } from "../../admin/restore/auth-effect.ts";
 import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
-import {
-  checkStoppable,
-  planRestore,
-  type RestorePlan,
-  resolveRestoreSource,
-} from "../../admin/restore/plan-restore.ts";
-import { executeRestore, predictChange, type RestoreOutcome } from "../../admin/restore/restore.ts";
+import { observeRestore, resolveRestoreSource } from "../../admin/restore/observe-restore.ts";
+import { checkStoppable, planRestore, type RestorePlan } from "../../admin/restore/plan-restore.ts";
+import { executeRestore, type RestoreOutcome } from "../../admin/restore/restore.ts";
 import { isConfigured, parseMembers, selectMembers } from "../../admin/restore/restored-members.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
 import { assert, escapeControls } from "../../platform/base/index.ts";
@@ -39,17 +35,16 @@ export async function restore(invocation: CliInvocation): Promise<void> {
   prepare(invocation);
   if (flags.bool("prepare")) return (await import("./restore-prepare.ts")).prepareMachine(invocation);
   const { reporter, isDryRun, finish } = openOutcome(invocation);
-  const plan = await readPlan(invocation);
-  for (const line of describePlan(plan, { isListed: flags.text("initial-cluster") !== "" })) reporter.info(line);
-  const identity = {
+  const { facts, machine } = await observe(invocation, isDryRun);
+  const plan = planRestore(facts, {
     token: flags.text("token"),
     raiseTo: flags.isGiven("raise-to") ? flags.number("raise-to") : undefined,
-  };
-  const wouldChange = predictChange(plan, identity);
+    mayDisableAuth: flags.bool("disable-auth"),
+  });
+  for (const line of describePlan(plan, { isListed: flags.text("initial-cluster") !== "" })) reporter.info(line);
+  const wouldChange = !plan.isRepeat || plan.needsStart;
   if (wouldChange && plan.hasOldQuorum) reporter.info(`clients   ${oldQuorumText}`);
-  // With --like, the operator has decided at the first member.
-  const mayDisableAuth = flags.bool("disable-auth") || plan.model !== undefined;
-  if (wouldChange && !mayDisableAuth) rejectDisabling(plan.authEffect);
+  if (!plan.isRepeat && !plan.mayDisableAuth) rejectDisabling(plan.authEffect);
   if (isDryRun) {
     if (!wouldChange) reporter.info("This member is already restored to this point, so its data would be kept.");
     reporter.info("Nothing was changed: this was a dry run.");
@@ -61,8 +56,7 @@ export async function restore(invocation: CliInvocation): Promise<void> {
   // With --like, at least one of the others is restored already, and this machine does not know about the rest.
   const remaining = plan.model === undefined ? plan.others.join(" and ") : "each member that is not restored yet";
   const options = {
-    ...identity,
-    mayDisableAuth,
+    ...machine,
     waitMs: flags.durationMs("wait"),
     clock: io,
     reporter,
@@ -84,7 +78,7 @@ export async function restore(invocation: CliInvocation): Promise<void> {
   finish(outcome.isChanged, { revision, raisedTo, keys, isHealthy: outcome.kind === "healthy" });
 }
 
-async function readPlan(invocation: CliInvocation): Promise<RestorePlan> {
+async function observe(invocation: CliInvocation, isDryRun: boolean): ReturnType<typeof observeRestore> {
   const { args, flags } = invocation;
   const [memberFile, like, listed] = [flags.text("file"), flags.text("like"), flags.text("initial-cluster")];
   const settings = await readMemberSettings(memberFile);
@@ -93,7 +87,8 @@ async function readPlan(invocation: CliInvocation): Promise<RestorePlan> {
   if (model !== undefined) applyLike(invocation, model);
   const members = listed === "" ? (model?.members ?? selectMembers(settings, known)) : parseMembers(listed);
   const isCopied = model !== undefined && listed === "" && args.length === 0;
-  return planRestore({
+  return observeRestore({
+    isDryRun,
     memberFile,
     settings,
     members,
@@ -139,7 +134,7 @@ async function memberClientOptions(invocation: CliInvocation, settings: Settings
 }
 
 function describePlan(plan: RestorePlan, { isListed }: { readonly isListed: boolean }): string[] {
-  const { chosen, data, known, members, model, others, service, settings } = plan;
+  const { chosen, dataDir, known, members, model, others, serviceName, settings } = plan;
   const listSource = isListed ? "--initial-cluster" : (model?.label ?? describeMembersSource(known.source));
   const advice = model === undefined ? `: restore them too, with --like ${settings.name}` : "";
   return [
@@ -148,8 +143,8 @@ function describePlan(plan: RestorePlan, { isListed }: { readonly isListed: bool
     ...(isConfigured(settings, members)
       ? []
       : [`settings  list other members than ${listSource}, which takes precedence; they are updated`]),
-    `data      ${data.dataDir}; the current data is kept there as member.before-<time>`,
-    `service   ${service === undefined ? "not managed by systemd: stop etcd first, and start it afterwards" : `${service.name} is stopped while the data is replaced, then started`}`,
+    `data      ${dataDir}; the current data is kept there as member.before-<time>`,
+    `service   ${serviceName === undefined ? "not managed by systemd: stop etcd first, and start it afterwards" : `${serviceName} is stopped while the data is replaced, then started`}`,
     ...plan.serviceNotes.map((note) => `warning   ${note}`),
   ];
 }
@@ -192,7 +187,9 @@ function describeAuth({ before, after, changes }: AuthEffect): string[] {
   ];
 }
 
-function describeDropped({ currentRevision, isWritten, note }: RestorePlan, chosen: { revision: number }): string[] {
+function describeDropped(plan: RestorePlan, chosen: { revision: number }): string[] {
+  const { currentRevision, isRepeat, isWritten, note } = plan;
+  if (isRepeat) return [];
   if (isWritten && note?.revision === chosen.revision) {
     return [`drops     what was written since the restore of ${note.restoredAt}`];
   }

@@ -1,6 +1,6 @@
 // `etcdctl restore` repeated, interrupted, with differing backups, and with TLS and users.
 import assert from "node:assert/strict";
-import { rename, rm, writeFile } from "node:fs/promises";
+import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
@@ -188,6 +188,20 @@ test("a member that does not start with the restored data gets its previous data
   assert.match(stderr, /did not start with the restored data, so the previous data was put back/);
   await m1.healthy();
   assert.deepEqual(await m1.content(), before);
+});
+
+test("a restore fails if the service runs with other data than the restored", async (t) => {
+  const { machines, place, services } = await startMachines(t, "m1");
+  const [m1] = machines as [ServiceHost];
+  await m1.put("a", "1");
+  await place.backUp(m1.client);
+  await services.run("stop", "m1");
+  // The service reads another settings file than the command, with another data directory.
+  const other = join(await temporaryDirectory(t), "etcd.conf");
+  await writeFile(other, (await readFile(m1.settingsFile, "utf8")).replaceAll(m1.dataDir, `${other}.data`));
+  const { exit, stderr } = await m1.restore("--directory", place.path, "--latest", "--file", other);
+  assert.equal(exit, 1);
+  assert.match(stderr, /the member that responds runs with other data/);
 });
 
 test("with TLS and users, which are those of the backup", async (t) => {

@@ -1,5 +1,5 @@
 // `etcdctl restore` on each machine in turn, beside an application that goes on writing.
-import { readdirSync } from "node:fs";
+import { readdirSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { between, chance, pick, pickSome } from "../world/dice.ts";
 import { Application } from "./application.ts";
@@ -27,6 +27,8 @@ export async function restore(story: Story): Promise<void> {
   }
   const file = join(site.directory, "backup.db");
   await app.saveSnapshot(file);
+  // The plan shows this time, and a trace must not depend on the real one.
+  utimesSync(file, 0, 0);
 
   const former = new Application(story);
   await former.revoke(leases.endsAfterBackup);

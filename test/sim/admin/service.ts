@@ -6,5 +6,9 @@ export async function runServiceCommand(host: Host, [program, verb, option]: rea
   if (!host.hasService || program !== "systemctl") return { exitCode: 127, stdout: "", stderr: "not found" };
   if (verb === "start") host.start();
   if (verb === "stop") await host.stop().then(() => host.publishData());
-  return { exitCode: verb === "is-failed" ? 1 : 0, stdout: option === "--property=LoadState" ? "loaded" : "", stderr: "" };
+  return {
+    exitCode: verb === "is-failed" ? 1 : 0,
+    stdout: option === "--property=LoadState" ? "loaded" : "",
+    stderr: "",
+  };
 }

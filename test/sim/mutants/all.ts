@@ -29,6 +29,7 @@ import { readsBeforeFirstCommit } from "./reads-before-first-commit.ts";
 import { readsReplacedPage } from "./reads-replaced-page.ts";
 import { readsWithoutQuorum } from "./reads-without-quorum.ts";
 import { renewsRevokedLease } from "./renews-revoked-lease.ts";
+import { restoreMutants } from "./restore.ts";
 import { rotatesDuringSnapshot } from "./rotates-during-snapshot.ts";
 import { segmentNotSynced } from "./segment-not-synced.ts";
 import { segmentRemovedEarly } from "./segment-removed-early.ts";
@@ -101,4 +102,5 @@ export const allMutants: readonly Mutant[] = [
   ...watchLookupMutants,
   ...commandMutants,
   ...undoMutants,
+  ...restoreMutants,
 ];
