@@ -16,6 +16,7 @@ export function stepCandidate(core: Core, campaign: CampaignState, message: Mess
       handleLeaderMessage(core, message);
       return;
     case awaited:
+      core.lossTerm = Math.max(core.lossTerm, message.logTerm);
       if (recordVote(core, message.from, !message.reject) === "lost") {
         becomeFollower(core, core.term, noMember);
       }

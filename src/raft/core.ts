@@ -80,6 +80,8 @@ export class Core {
   readStates: ReadState[] = [];
   /** See `RaftNode.replicatedIndex`. */
   replicatedIndex = 0;
+  /** The latest `RaftOptions.lossTerm` of this member, and of those that have voted for it. */
+  lossTerm: number;
 
   constructor(
     settings: RaftSettings,
@@ -87,6 +89,7 @@ export class Core {
   ) {
     this.settings = settings;
     this.log = from.log;
+    this.lossTerm = settings.lossTerm;
     this.term = from.hardState.term;
     this.vote = from.hardState.vote;
     this.durableTerm = this.term;

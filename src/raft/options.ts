@@ -1,5 +1,6 @@
 import type { Logger } from "../platform/base/index.ts";
 import * as limits from "./limits.ts";
+import { emptyData } from "./types.ts";
 
 export interface RaftOptions {
   /** This member's id; not 0n. */
@@ -48,6 +49,19 @@ export interface RaftOptions {
    * @default false, as etcd
    */
   readonly sendsTermStarts?: boolean;
+  /**
+   * The term in which this member gave up entries that it may have acknowledged. Its votes carry that term in their field
+   * `logTerm`, which etcd leaves 0 and ignores. Committed entries can be lost only by an election in which such a member
+   * votes, so the winner always learns of it.
+   * @default 0, for none
+   */
+  readonly lossTerm?: number;
+  /**
+   * The data of a leader's first entry, if it knows of a `lossTerm` that is later than its last entry. A log that has an
+   * entry of that term or a later one has these data already. So they precede all that is proposed after the loss.
+   * @default empty, as in any other term
+   */
+  readonly dataAfterLoss?: Buffer;
   /** @default 512 */
   readonly inflightMessagesMax?: number;
   /** @default 32 MiB */
@@ -81,6 +95,8 @@ export function settingsFrom(options: RaftOptions): RaftSettings {
     random: options.random,
     sendsReplicatedIndex: options.sendsReplicatedIndex ?? false,
     sendsTermStarts: options.sendsTermStarts ?? false,
+    lossTerm: options.lossTerm ?? 0,
+    dataAfterLoss: options.dataAfterLoss ?? emptyData,
     electionTicks: options.electionTicks ?? limits.electionTicksDefault,
     heartbeatTicks: options.heartbeatTicks ?? limits.heartbeatTicksDefault,
     preVote: options.preVote ?? true,

@@ -152,6 +152,7 @@ function handleVoteRequest(core: Core, message: Message): void {
     to: from,
     term: granted ? term : core.term,
     reject: !granted,
+    logTerm: core.log.lastTerm < core.lossTerm ? core.lossTerm : 0,
   });
   if (!granted) return;
   if (isPreVote) {

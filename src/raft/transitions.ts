@@ -42,7 +42,7 @@ export function becomeCandidate(core: Core): void {
 }
 
 /**
- * Makes an elected candidate the leader, and appends an empty entry. A leader learns which earlier entries are
+ * Makes an elected candidate the leader, and appends an entry, normally an empty one. A leader learns which earlier entries are
  * committed only by committing an entry of its own term (raft paper 5.4.2 and 8).
  */
 export function becomeLeader(core: Core): void {
@@ -72,6 +72,8 @@ export function becomeLeader(core: Core): void {
     leader.progress.set(id, progress);
   }
   core.role = leader;
-  core.log.push({ term: core.term, index: next, type: EntryType.normal, data: emptyData });
+  const data = core.log.lastTerm < core.lossTerm ? core.settings.dataAfterLoss : emptyData;
+  leader.uncommittedBytes = data.length;
+  core.log.push({ term: core.term, index: next, type: EntryType.normal, data });
   core.info("became leader", { lastIndex: next });
 }

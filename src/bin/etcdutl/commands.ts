@@ -180,7 +180,8 @@ const clusterRestore: Command = {
   operands: "<filename> --initial-cluster {name=url,...} [options]",
   short: "Prints the commands that restore a snapshot on every member of a new cluster",
   long: `Verifies the snapshot and prints the commands to run on each member's host. Each host needs a copy of the file at the same
-path. --script-dir also writes a script for each member.
+path. --script-dir also writes a script for each member. The commands raise the revision above that of the snapshot, and of
+the cluster at --running-endpoints.
 `,
   flags: [
     { name: "initial-cluster", kind: "string", help: "All members of the new cluster, as name=URL,..." },

@@ -9,6 +9,7 @@ import {
   etcdErrors,
   formatHexId,
   humanBytes,
+  raisedAbove,
   shellQuote,
 } from "../../platform/base/index.ts";
 import {
@@ -143,12 +144,16 @@ async function planCommands(path: string, invocation: CliInvocation): Promise<vo
   const status = await readVerifiedStatus(path, isUnchecked);
   const { revision, totalKeys, totalBytes } = status;
   report(`${path}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}`);
-  await reportLostRevisions(revision, invocation, report);
+  const running = (await reportLostRevisions(revision, invocation, report)) ?? 0n;
   await checkAuth(path, invocation, report);
-  const token = flags.text("initial-cluster-token") || `restored-${status.hash.toString(16)}`;
+  const raisedTo = raisedAbove(Math.max(Number(revision), Number(running)));
+  report(`the revision will be raised to ${raisedTo}, and all earlier ones count as compacted`);
+  // Members whose scripts raise the revision differently must not form one cluster.
+  const token = flags.text("initial-cluster-token") || `restored-${status.hash.toString(16)}-${raisedTo}`;
   const initialCluster = flags.text("initial-cluster");
   const members = parseFirstMembers(initialCluster, token);
-  const plan = { path, token, initialCluster, isUnchecked, dataDir: flags.text("data-dir") };
+  const bump = BigInt(raisedTo) - revision;
+  const plan = { path, token, initialCluster, isUnchecked, bump, dataDir: flags.text("data-dir") };
   const scripts = members.map((member) => ({ member, lines: buildCommands(member, plan) }));
   const { reporter, isDryRun, finish } = openOutcome(invocation);
   for (const { member, lines } of scripts) {
@@ -168,7 +173,7 @@ async function planCommands(path: string, invocation: CliInvocation): Promise<vo
     report(`${isDryRun ? "would write" : "wrote"} ${file}`);
   }
   const listed = scripts.map(({ member: { name, peerUrls }, lines }) => ({ name, peerUrls, script: lines.join("\n") }));
-  finish(missing.size > 0, { token, members: listed });
+  finish(missing.size > 0, { token, raisedTo, members: listed });
 }
 
 async function readVerifiedStatus(path: string, isUnchecked: boolean): Promise<StoreStatus> {
@@ -186,6 +191,8 @@ interface Plan {
   readonly token: string;
   readonly initialCluster: string;
   readonly isUnchecked: boolean;
+  /** What is added to the snapshot's revision. */
+  readonly bump: bigint;
   readonly dataDir: string;
 }
 
@@ -202,10 +209,11 @@ function buildCommands(member: ClusterMember, plan: Plan): string[] {
     "--data-dir",
     plan.dataDir,
   ];
+  const raise = ["--bump-revision", `${plan.bump}`, "--mark-compacted"];
   const unchecked = plan.isUnchecked ? ["--skip-hash-check"] : [];
   return [
     "# stop etcd on this host first; the data directory must be empty, so move the old one away",
-    shellLine(["etcdutl", "snapshot", "restore", plan.path, ...shared, ...unchecked]),
+    shellLine(["etcdutl", "snapshot", "restore", plan.path, ...shared, ...raise, ...unchecked]),
     "# then start etcd, with its usual listen and client URLs, on all machines",
     `# ${shellLine(["etcd", ...shared])}`,
   ];
@@ -220,13 +228,13 @@ function shellLine(words: readonly string[]): string {
 /** The timeout of each request is short, because the cluster may no longer exist. */
 const requestTimeoutMs = 3_000;
 
-/** Reports the revision of the cluster to be replaced, if any of its members can be reached. */
+/** Reports and returns the revision of the cluster to be replaced, if any of its members can be reached. */
 async function reportLostRevisions(
   revision: bigint,
   invocation: CliInvocation,
   report: (line: string) => void,
-): Promise<void> {
-  if (invocation.flags.list("running-endpoints").length === 0) return;
+): Promise<bigint | undefined> {
+  if (invocation.flags.list("running-endpoints").length === 0) return undefined;
   try {
     const now = await fetchRevision(await clientOptions(invocation));
     const lost = now - revision;
@@ -235,8 +243,10 @@ async function reportLostRevisions(
         ? `the running cluster is at revision ${now}: the ${lost} revisions written since the snapshot will be lost`
         : `the running cluster is at revision ${now}: nothing was written since the snapshot`,
     );
+    return now;
   } catch (error) {
     report(`cannot query the running cluster: ${errorMessage(error)}`);
+    return undefined;
   }
 }
 

@@ -18,6 +18,7 @@ export const markerNames = {
   repairing: "REPAIRING",
   repairs: "REPAIRS",
   walRebuilt: "WAL-REBUILT-",
+  raiseRevision: "RAISE-REVISION-",
   quotaAlarm: "QUOTA-ALARM",
   acceptLoss: "ACCEPT-LOSS-",
   // In `member/store`.

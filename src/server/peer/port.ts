@@ -160,6 +160,8 @@ export interface DataPosition {
   readonly store?: { readonly index: number; readonly bytes: number } | undefined;
   /** An operator has accepted the loss of the entries after these indexes, for the start of this process. */
   readonly acceptedIndexes: readonly number[];
+  /** Whether it can raise the revision after such a loss. Releases up to 1.4 cannot. */
+  readonly canRaise?: boolean;
 }
 
 /** "unsupported" means that the member runs upstream etcd or a release before 1.2. */

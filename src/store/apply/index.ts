@@ -5,6 +5,7 @@ export { sortInSteps } from "./item-steps.ts";
 export type { LeaseGranted } from "./leases.ts";
 export { permissionForRange, permissionsForTxn } from "./permissions.ts";
 export { Quota } from "./quota.ts";
+export { isRaiseEntry, raiseEntryData } from "./raise-revision.ts";
 export {
   clampToNumber,
   decodePayload,

@@ -11,6 +11,7 @@ import type { ClientPresence } from "./key-txn.ts";
 import { grantLease, revokeLease } from "./leases.ts";
 import { permissionForLease, permissionsForDeleteRange, permissionsForPut, permissionsForTxn } from "./permissions.ts";
 import { costOfPut, costOfTxn, hasOnlyNestedPuts, leaseCostBytes } from "./quota.ts";
+import { applyRaise } from "./raise-revision.ts";
 import { clampToNumber } from "./range.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import type { OperationResult } from "./results.ts";
@@ -103,6 +104,8 @@ const handlers = {
     touchesData: true,
   },
   alarm: { apply: applyAlarm, touchesData: false },
+  /** No alarm may reject it, because it is not repeated. */
+  raiseRevision: { apply: applyRaise, touchesData: false },
   /** Comes with an empty `range`, which makes upstream members of every version skip the entry. */
   v2BesideRange: {
     apply: (state: ReplicatedState, request: etcdserverpb.Request) => applyV2(state, request, "hidden"),

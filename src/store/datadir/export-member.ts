@@ -2,6 +2,7 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { etcdVersion } from "../../platform/base/index.ts";
 import { type DataDirLock, memberPaths } from "../../platform/host/index.ts";
+import { isRaiseEntry } from "../apply/index.ts";
 import { type Backend, openLevelBackend } from "../backend/index.ts";
 import {
   encodeV2Cluster,
@@ -50,6 +51,11 @@ export async function exportMember(
         if (index < begin) {
           throw new Error(
             `Cannot export ${from}: its store ends at index ${index}, and its WAL begins after index ${begin}; start the member once, so that it recovers`,
+          );
+        }
+        if (log.entriesAfter(begin).some(isRaiseEntry)) {
+          throw new Error(
+            `Cannot export ${from}: its WAL ends with an unfinished recovery, which upstream etcd cannot apply; start the member once, and wait until it is healthy`,
           );
         }
         const membership = await loadMembership({ backend });

@@ -106,3 +106,30 @@ test("a store with a bumped revision continues above it, and has the same hash a
   assert.equal((await reopened.hashKv(0)).hash, hash);
   assert.deepEqual([reopened.currentRevision, reopened.keyCount], [1_002, 1]);
 });
+
+test("raising the revision of an open store has the same result as bumping a closed one, also twice", async () => {
+  const [raised, bumped] = [await open(), await open()];
+  const describe = async ({ store }: typeof raised) => {
+    const pending = await store.hashKv(0);
+    await store.runCompaction();
+    return [pending, await store.hashKv(0), store.keyCount, store.sizeBytes];
+  };
+  const reopen = async (one: typeof raised, change: () => void) => {
+    await one.store.close();
+    await one.backend.commit();
+    change();
+    one.store = await openStore({ backend: one.backend, clock: new EagerClock() });
+  };
+  for (const revision of [1_000, 2_000]) {
+    for (const { store } of [raised, raised, bumped, bumped]) {
+      const write = store.write();
+      write.put("k", Buffer.from("v"), 0n);
+      write.end();
+    }
+    raised.store.raise(revision);
+    await reopen(bumped, () => bumpRevision(bumped.backend, revision));
+    assert.deepEqual(await describe(raised), await describe(bumped));
+    await reopen(raised, () => undefined);
+    assert.deepEqual(await describe(raised), await describe(bumped));
+  }
+});

@@ -78,6 +78,15 @@ export class History implements PageSource {
     return { page: ref, offset, main, sub, bytes };
   }
 
+  /** See `isBlank`. */
+  appendBlank(main: number): Written {
+    const { ref, page } = this.#reserve({ main, sub: 0 }, 0);
+    const { bytes, byteLength: offset } = page;
+    writeRecordHeader(bytes, offset, { main, sub: 0, isTombstone: false, length: 0 });
+    this.#grow(page, offset + recordHeaderBytes);
+    return { page: ref, offset, main, sub: 0, bytes };
+  }
+
   #grow(page: Page, end: number): void {
     this.#bytes += end - page.byteLength;
     page.byteLength = end;

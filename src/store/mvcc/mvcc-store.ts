@@ -92,7 +92,7 @@ class MvccStore implements Store {
   #isClosed = false;
   readonly #stopObserving: () => void;
   /** This is 1 if the index contains the empty key (see `isBlank`), which `keyCount` must exclude, and otherwise 0. */
-  readonly #blankKeys: number;
+  #blankKeys: number;
 
   constructor(parts: StoreParts, loaded: Loaded) {
     this.#parts = parts;
@@ -267,6 +267,15 @@ class MvccStore implements Store {
     }
     this.#compactions.add(revision);
     this.#putCompactRevision(scheduledCompactKey, revision);
+  }
+
+  raise(revision: number): void {
+    assert(!this.#isWriting && revision > this.#currentRevision, "the revision is raised between transactions");
+    const { index, history } = this.#parts;
+    index.record("", history.appendBlank(revision), { created: revision, version: 1 });
+    this.#blankKeys = 1;
+    this.#currentRevision = revision;
+    this.compact(revision);
   }
 
   #putCompactRevision(key: Buffer, revision: number): void {

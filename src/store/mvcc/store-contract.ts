@@ -331,6 +331,8 @@ export interface Store {
    * @throws {CompactedError} if revision <= compact revision @throws {FutureRevisionError} if revision > current
    */
   compact(revision: number): void;
+  /** Makes a higher revision the current and the compact revision, like `bumpRevision`. It calls no listener. */
+  raise(revision: number): void;
   /** Removes what is compacted, in slices. Resolves when that is done, or when the store is closed. */
   runCompaction(): Promise<CompactionResult>;
   /** True from `compact` (or a restart in the middle) until `runCompaction` has finished. */

@@ -46,7 +46,7 @@ export class Operator {
     const args = ["--endpoints", endpoint, "get", "", "--prefix", "-w", "fields"];
     const { exit, stdout, stderr } = await this.run(...args);
     assert.equal(exit, 0, stderr);
-    return stdout.replace(/^"(ClusterID|MemberID|RaftTerm)".*\n/gm, "");
+    return stdout.replace(/^"(ClusterID|MemberID|RaftTerm|Revision)".*\n/gm, "");
   }
 
   /** etcdctl rejects a flag together with its variable. */

@@ -91,6 +91,11 @@ test("the most up-to-date survivor continues with all data, and the other one re
   const end = await last.end(60_000);
   assert.equal(end.exit, 0, end.stderr + end.stdout);
   assert.equal(await everything(m1), before);
+  for (const { endpoint } of [m1, m2]) {
+    const { stdout } = await operator.run("--endpoints", endpoint, "get", "last", "-w", "json");
+    assert.equal(JSON.parse(stdout).header.revision, 1e9, "the revision is raised once, and on both");
+    assert.match((await operator.run("--endpoints", endpoint, "watch", "last", "--rev=99999")).stderr, /compacted/);
+  }
   const more = await Load.start(machines);
   await more.goesOn();
   await more.finish();

@@ -91,12 +91,12 @@ test("the restore of a cluster prints a command for every member, with a new tok
   const cluster = "m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380";
   const args = ["cluster", "restore", path, "--initial-cluster", cluster];
   const output = await etcdutlOutput(...args, "--data-dir", "/srv/it's etcd", "--script-dir", scripts);
-  const { hash } = JSON.parse(await etcdutlOutput("snapshot", "status", path, "-w", "json"));
+  const { hash, revision } = JSON.parse(await etcdutlOutput("snapshot", "status", path, "-w", "json"));
   for (const n of [1, 2]) {
     const words =
-      `--name m${n} --initial-cluster ${cluster} --initial-cluster-token restored-${hash.toString(16)} ` +
+      `--name m${n} --initial-cluster ${cluster} --initial-cluster-token restored-${hash.toString(16)}-1000000000 ` +
       `--initial-advertise-peer-urls http://10.0.0.${n}:2380 --data-dir '/srv/it'\\''s etcd'`;
-    const line = `etcdutl snapshot restore ${path} ${words}`;
+    const line = `etcdutl snapshot restore ${path} ${words} --bump-revision ${1e9 - revision} --mark-compacted`;
     assert.ok(output.includes(`\n${line}\n`), output);
     const script = await readFile(join(scripts, `restore-m${n}.sh`), "utf8");
     assert.ok(script.includes(`\n${line}\n`), script);

@@ -28,6 +28,8 @@ export class Ledger {
   operations = 0;
   readonly #site: LedgerDeps;
   readonly #writes = new Map<string, Write[]>();
+  /** The highest revision that a put has returned. */
+  #revision = 0;
 
   constructor(site: LedgerDeps) {
     this.#site = site;
@@ -37,21 +39,27 @@ export class Ledger {
     return [...this.#writes.keys()];
   }
 
-  /** @returns whether the write was acknowledged */
+  /** @returns whether the write was acknowledged. @throws {SimulationFailure} if it has got an earlier revision */
   async write(machine: Machine, key: string): Promise<boolean> {
     const { random, plan, connection } = this.#site;
     const value = chance(random, 100) ? undefined : `${key} ${this.operations}`.padEnd(plan.valueBytesMin, ".");
     const write: Write = { value, acknowledgedAt: undefined };
     this.operations++;
+    const before = this.#revision;
+    let revision: number | undefined;
     const response = await connection.call(machine, async (member) => {
       this.#historyOf(key).push(write);
       if (value === undefined)
         await member.kv.deleteRange(deleteOf({ kind: "delete", key, end: "" }), identify(member));
-      else await member.kv.put(putOf({ kind: "put", key, value, lease: 0n }), identify(member));
+      else ({ revision } = await member.kv.put(putOf({ kind: "put", key, value, lease: 0n }), identify(member)));
       return member.raft.committedIndex;
     });
-    if (response.kind === "answered") write.acknowledgedAt = response.result;
-    return response.kind === "answered";
+    if (response.kind !== "answered") return false;
+    write.acknowledgedAt = response.result;
+    if (revision !== undefined && revision <= before)
+      throw new SimulationFailure("no revision is used twice", `${machine.name} returned ${revision} after ${before}`);
+    this.#revision = Math.max(this.#revision, revision ?? 0);
+    return true;
   }
 
   /** @returns whether there was a response. @throws {SimulationFailure} if it was wrong */
@@ -81,6 +89,8 @@ export class Ledger {
 
   /** The cluster was restored from a salvage, whose report has listed these keys as lost or uncertain. */
   restore({ listed, mayLackKeys }: { readonly listed: ReadonlySet<string>; readonly mayLackKeys: boolean }): void {
+    // The simulated restore leaves the revision as it is, unlike `etcdctl restore`.
+    this.#revision = 0;
     for (const [key, writes] of this.#writes) {
       for (const write of writes) write.acknowledgedAt &&= 0;
       if (listed.has(key)) writes.push({ value: anything, acknowledgedAt: 0 });

@@ -101,6 +101,7 @@ export class Replica {
         took: ignore,
         applied: () => this.#progress.resolve(),
         // In the background, as in a member: pages are replaced while later entries read them.
+        raised: () => undefined,
         compacted: () => void state.store.runCompaction().catch(ignore),
         failed: (error) => this.#progress.reject(error),
       },

@@ -64,6 +64,7 @@ async function startApplier({ consistentIndex = 0, ...options }: StartOptions = 
       },
       applied: (index) => seen.push(`applied ${index}`),
       spaceExhausted: () => seen.push("space exhausted"),
+      raised: () => undefined,
       compacted: () => seen.push("compacted"),
       failed: (error) => failures.push(error),
       took: () => undefined,

@@ -4,6 +4,7 @@ import {
   applyRequest,
   applyV2,
   findPlaintextPassword,
+  isRaiseEntry,
   type ReplicatedState,
   Unfinished,
   withPasswordHash,
@@ -31,6 +32,8 @@ interface ApplierHooks {
   spaceExhausted(): void;
   /** A compaction was applied: its data must be removed. */
   compacted(): void;
+  /** An entry that raises the revision was applied, or was skipped because the backend has its effect. */
+  raised(isNew: boolean): void;
   /** State may be damaged: the member must stop. */
   failed(error: unknown): void;
   /** Reports how long it took to apply one request. */
@@ -351,11 +354,12 @@ export class EntryApplier {
     const { hooks, state } = this.#deps;
     const { index } = entry;
     if (entry.type !== EntryType.normal) return hooks.confChange(entry, index > this.#skipUntil);
-    if (content === undefined) return undefined;
+    if (content === undefined) return isRaiseEntry(entry) ? hooks.raised(false) : undefined;
     if (content.kind === "v2") return applyV2(state, content.request);
     const { request } = content;
     const result = applyRequest(state, request, { index, hasClient: proposal !== undefined });
     if (request.compaction !== undefined) hooks.compacted();
+    if (request.raiseRevision !== undefined) hooks.raised(true);
     return result;
   }
 

@@ -1,5 +1,6 @@
 import type { Logger, Random } from "../../../platform/base/index.ts";
 import { type ConfState, RaftNode } from "../../../raft/index.ts";
+import { raiseEntryData } from "../../../store/apply/index.ts";
 import type { WorkInProgress } from "../health/liveness.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import { guardRaft } from "./guard-raft.ts";
@@ -25,18 +26,24 @@ export interface RaftView {
   readonly confState: ConfState;
 }
 
+interface RaftDeps {
+  readonly log: OpenedLog;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** See `RaftOptions`. */
+  readonly lossTerm: number;
+}
+
 /** The raft node, started from the log. A tick is one heartbeat interval. */
-export function createRaft(
-  options: MemberOptions,
-  { log, random, logger }: { readonly log: OpenedLog; readonly random: Random; readonly logger: Logger },
-): RaftNode {
+export function createRaft(options: MemberOptions, { log, random, logger, lossTerm }: RaftDeps): RaftNode {
   const { preVote, messageBytesMax } = options;
   const electionTicks = countElectionTicks(options);
   const id = log.identity.memberId;
   const settings = { id, random, logger, preVote, electionTicks, heartbeatTicks: 1 };
   const limits = messageBytesMax === undefined ? {} : { messageBytesMax };
   const extensions = { lazyCommit: true, sendsReplicatedIndex: true, sendsTermStarts: true };
-  return new RaftNode({ ...settings, ...limits, ...extensions }, log.persisted);
+  const loss = { lossTerm, dataAfterLoss: raiseEntryData };
+  return new RaftNode({ ...settings, ...limits, ...extensions, ...loss }, log.persisted);
 }
 
 export function countElectionTicks({ electionTimeoutMs, heartbeatIntervalMs }: MemberOptions): number {

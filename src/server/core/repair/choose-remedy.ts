@@ -1,6 +1,6 @@
 import type { DataPosition } from "../../peer/index.ts";
 import type { ClusterFacts, Facts, Remedy } from "./facts.ts";
-import { canElect, compareEntries, findCommonCommit, listPositions } from "./positions.ts";
+import { canElect, compareEntries, findCommonCommit, listOutdated, listPositions } from "./positions.ts";
 
 /** The remedy that loses least, for a member that can get what it lacks neither from its files nor from the others. */
 export function chooseRemedy(facts: Facts, cluster: ClusterFacts): Remedy {
@@ -24,7 +24,7 @@ function chooseAmongPresent(own: DataPosition, cluster: ClusterFacts): Remedy {
   const commit = findCommonCommit(own, cluster);
   const waitsForEntries = all.some(({ role, hasAllEntries }) => role === "waiting" && !hasAllEntries);
   if (commit !== undefined && own.role === "waiting" && (waitsForEntries || peers.length === 0))
-    return { kind: "accept-loss", index: commit.index };
+    return { kind: "accept-loss", index: commit.index, outdated: listOutdated(cluster) };
   const isUsable = ({ role, hasBackend }: DataPosition): boolean => role !== "waiting" && hasBackend;
   // The IDs break ties, so that all members name the same one.
   const [best] = all.sort(

@@ -69,6 +69,7 @@ export function reportPosition(
     hasBackend: damage === undefined,
     store: damage === undefined ? { index: consistentIndex.index, bytes: state.store.sizeBytes } : undefined,
     acceptedIndexes: journal?.acceptedIndexes ?? [],
+    canRaise: true,
   };
 }
 

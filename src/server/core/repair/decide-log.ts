@@ -16,6 +16,7 @@ import {
   findCommonCommit,
   includes,
   isQuorum,
+  listOutdated,
   listPositions,
   listVoters,
 } from "./positions.ts";
@@ -79,7 +80,7 @@ function acceptLoss(own: DataPosition, cluster: ClusterFacts): LogStep | undefin
     kind: "rewrite",
     term: findHighestTerm(own, cluster) + 1,
     indexMin,
-    incomplete: { acceptedIndex: commit.index },
+    incomplete: { acceptedIndex: commit.index, raisesRevision: listOutdated(cluster).length === 0 },
   };
 }
 

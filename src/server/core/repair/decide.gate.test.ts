@@ -30,7 +30,13 @@ const backends: BackendState[] = [
 
 const running: DataPosition = {
   ...{ memberId: "1", clusterId: "9", voters: "same", role: "running", term: 7, last: at(40), commit: at(40) },
-  ...{ acceptedIndexes: [], hasAllEntries: true, hasBackend: true, store: { index: 40, bytes: 1 << 20 } },
+  ...{
+    acceptedIndexes: [],
+    canRaise: true,
+    hasAllEntries: true,
+    hasBackend: true,
+    store: { index: 40, bytes: 1 << 20 },
+  },
 };
 const waiting: DataPosition = { ...running, role: "waiting", store: undefined };
 const peerStates = {
@@ -254,6 +260,22 @@ test("members without a leader continue where nothing can be lost, and otherwise
   assert.equal(outcome(["level", "silent"]), "start");
   assert.equal(outcome(["changing", "lostEntries"]), "recover");
   assert.equal(outcome([]), "accept-loss");
+});
+
+test("an accepted loss raises the revision, unless some member could not apply that", () => {
+  const cluster = clusterOf(["level", "lostEntries"], ["level"]);
+  const outcome = (peers: ClusterFacts["peers"]) => {
+    const facts = factsOf(lostEnd, backends[0]!, { ...cluster, peers });
+    const [waits, plan] = [decide(facts), decide(accepting(facts, 40))];
+    assert.ok("obstacle" in waits && waits.obstacle.remedy.kind === "accept-loss");
+    assert.ok(plan.kind === "repair" && plan.log.kind === "rewrite");
+    return [plan.log.incomplete?.raisesRevision, waits.obstacle.remedy.outdated];
+  };
+  assert.deepEqual(outcome(cluster.peers), [true, []]);
+  for (const [n, { member, position }] of cluster.peers.entries()) {
+    const { canRaise: _absent, ...ofRelease14 } = position as DataPosition;
+    assert.deepEqual(outcome(cluster.peers.with(n, { member, position: ofRelease14 })), [false, [member]]);
+  }
 });
 
 test("a member needs its ID for a repair, and queries the others only if its data is not intact", () => {

@@ -73,12 +73,17 @@ export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
     case "start":
       return `start ${formatNames(remedy.members)}; if that is impossible, ${formatRemedy(remedy.otherwise, context)}`;
     case "accept-loss":
-      return `continue without any writes after log index ${remedy.index} that cannot be read: on ${name}, run: touch ${shellQuote(consentPath(dirs, remedy.index))}`;
+      return `${formatUpgrade(remedy)}continue without any writes after log index ${remedy.index} that cannot be read: on ${name}, run: touch ${shellQuote(consentPath(dirs, remedy.index))}`;
     case "recover":
       return `continue without the other members and any writes after log index ${remedy.index}: on ${formatNames([remedy.at])}, run: etcdctl cluster recover`;
     case "salvage":
       return `${formatSalvage(remedy, context)}; or ${restoreRemedy}`;
   }
+}
+
+function formatUpgrade({ outdated }: Remedy & { readonly kind: "accept-loss" }): string {
+  if (outdated.length === 0) return "";
+  return `install this release on ${formatNames(outdated)} and restart etcd there, or revisions may be used again; then `;
 }
 
 function formatSalvage({ at }: Remedy & { readonly kind: "salvage" }, { name, dirs, others }: RemedyContext): string {

@@ -114,7 +114,7 @@ export type LogStep =
       /** The backend must include the entries up to here. */
       readonly indexMin: number;
       /** Set if the new WAL may lack acknowledged entries until the cluster has a leader again. */
-      readonly incomplete?: { readonly acceptedIndex?: number };
+      readonly incomplete?: { readonly acceptedIndex?: number; readonly raisesRevision?: boolean };
     };
 
 /** In `accept-loss`, `recover` and `salvage`, the operator gives something up. An undefined `at` is this member. */
@@ -124,7 +124,8 @@ export type Remedy =
   | { readonly kind: "choose-history" }
   | { readonly kind: "free-space"; readonly bytes: number }
   | { readonly kind: "start"; readonly members: readonly ClusterMember[]; readonly otherwise: Remedy }
-  | { readonly kind: "accept-loss"; readonly index: number }
+  /** While there are `outdated` members, the revision is not raised. */
+  | { readonly kind: "accept-loss"; readonly index: number; readonly outdated: readonly ClusterMember[] }
   | { readonly kind: "recover"; readonly at: ClusterMember; readonly index: number }
   | { readonly kind: "salvage"; readonly at: ClusterMember | undefined };
 

@@ -160,6 +160,7 @@ async function inspectDamage(damage: Damage): Promise<Inspection> {
     hasAllEntries: (loss === "none" || loss === "vote") && !journal.mayLackEntries(last.term),
     hasBackend: backend.kind === "intact" || (replayable !== undefined && replayable.fromIndex <= replaysFrom),
     acceptedIndexes: journal.acceptedIndexes,
+    canRaise: true,
   };
   const own = members.find(({ id, name }) =>
     ids === undefined ? name === damage.name : formatHexId(id) === ids.memberId,

@@ -1,4 +1,5 @@
 // What the positions of the members show, for the parts of `decide`.
+import type { ClusterMember } from "../../../store/membership/index.ts";
 import type { DataPosition, EntryPosition } from "../../peer/index.ts";
 import type { ClusterFacts, Obstacle, PeerFacts, Remedy } from "./facts.ts";
 
@@ -18,6 +19,11 @@ export function compareEntries(a: EntryPosition, b: EntryPosition): number {
 /** The positions of those that have reported one. */
 export function listPositions(peers: readonly PeerFacts[]): DataPosition[] {
   return peers.flatMap(({ position }) => (typeof position === "string" ? [] : position));
+}
+
+/** The members that have reported a position, and cannot apply an entry that raises the revision. */
+export function listOutdated({ peers }: ClusterFacts): ClusterMember[] {
+  return peers.filter(({ position }) => typeof position !== "string" && !position.canRaise).map(({ member }) => member);
 }
 
 export function listVoters({ peers }: ClusterFacts): PeerFacts[] {

@@ -1,10 +1,11 @@
 // What a member remembers about repairs, as marker files in its `member` directory:
 //
-//   REPAIRING            a fault that no inspection would find again, or an exchange of files that has begun
-//   REPAIRS              the recent repairs, and what they have left to do. Operators may delete it.
-//   WAL-REBUILT-<term>   the WAL was rewritten in this term, and may have lacked acknowledged entries. The term is in
-//                        the name, because damage to the content or a deleted REPAIRS must not erase that doubt.
-//   ACCEPT-LOSS-<index>  an operator's consent to lose the entries after this index. The next start removes it.
+//   REPAIRING              a fault that no inspection would find again, or an exchange of files that has begun
+//   REPAIRS                the recent repairs, and what they have left to do. Operators may delete it.
+//   WAL-REBUILT-<term>     the WAL was rewritten in this term, and may have lacked acknowledged entries. The term is
+//                          in the name, because damage to the content or a deleted REPAIRS must not erase that doubt.
+//   RAISE-REVISION-<term>  a loss was accepted in this term, so the next leader must raise the revision.
+//   ACCEPT-LOSS-<index>    an operator's consent to lose the entries after this index. The next start removes it.
 import { dirname } from "node:path";
 import {
   type Clock,
@@ -62,6 +63,7 @@ export class RepairJournal {
   #pending: PendingRepair | "damaged" | undefined;
   #history = noHistory;
   #rebuiltTerms: readonly number[] = [];
+  #lossTerms: readonly number[] = [];
   #acceptedIndexes: readonly number[] = [];
 
   constructor(place: JournalPlace) {
@@ -121,13 +123,27 @@ export class RepairJournal {
 
   /** Records that the WAL is being rewritten in this term, and may lack acknowledged entries. */
   async markIncomplete(term: number): Promise<void> {
-    const { disk, dirs } = this.#place;
-    const markerOf = (one: number): MarkerFile<true> =>
-      new MarkerFile(disk, `${dirname(dirs.snap)}/${markerNames.walRebuilt}${one}`, emptyMarker);
-    await markerOf(term).write(true);
-    for (const earlier of this.#rebuiltTerms) if (earlier !== term) await markerOf(earlier).remove();
+    await this.#replaceTerms(markerNames.walRebuilt, this.#rebuiltTerms, term);
     this.#rebuiltTerms = [term];
     await this.saveHistory({ incompleteInTerm: term });
+  }
+
+  /** See `RaftOptions.lossTerm`. */
+  get lossTerm(): number {
+    return Math.max(0, ...this.#lossTerms);
+  }
+
+  async markLoss(term: number): Promise<void> {
+    await this.#replaceTerms(markerNames.raiseRevision, this.#lossTerms, term);
+    this.#lossTerms = [term];
+  }
+
+  async #replaceTerms(prefix: string, earlier: readonly number[], term: number): Promise<void> {
+    const { disk, dirs } = this.#place;
+    const markerOf = (one: number): MarkerFile<true> =>
+      new MarkerFile(disk, `${dirname(dirs.snap)}/${prefix}${one}`, emptyMarker);
+    await markerOf(term).write(true);
+    for (const one of earlier) if (one !== term) await markerOf(one).remove();
   }
 
   addRepair(cause: string): Promise<void> {
@@ -155,6 +171,7 @@ export class RepairJournal {
       entries.flatMap(({ name }) => new RegExp(`^${prefix}([1-9]\\d{0,14})$`).exec(name)?.[1] ?? []).map(Number);
     this.#acceptedIndexes = listNumbers(markerNames.acceptLoss);
     this.#rebuiltTerms = listNumbers(markerNames.walRebuilt);
+    this.#lossTerms = listNumbers(markerNames.raiseRevision);
   }
 
   /** Ends what applies to one start only. */

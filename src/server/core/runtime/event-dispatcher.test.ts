@@ -39,7 +39,7 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
     ownId: 1n,
     raft: raft as unknown as RaftNode,
     loop: { poke: () => void events.push("poke") },
-    state: { replace: () => void events.push("state replaced") },
+    state: { notifyGap: () => undefined, replace: () => void events.push("state replaced") },
     cluster: {
       applyConfChange(_entry, { isNew, learners, apply }) {
         events.push(`cluster changes: ${isNew ? "new" : "known"}, learners ${learners}`);
@@ -59,6 +59,7 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
       retryLeaderless: () => void events.push("propose again"),
     },
     snapshots: {
+      cut: () => undefined,
       applied: ({ index, term, confState }) =>
         void events.push(`snapshots applied ${index}@${term} by ${confState.voters}`),
       replaced: (index) => void events.push(`snapshots replaced ${index}`),

@@ -21,13 +21,13 @@ interface EventDispatcherDeps {
   readonly ownId: bigint;
   readonly raft: RaftNode;
   readonly loop: Pick<RaftLoop, "poke">;
-  readonly state: Pick<LiveState, "replace">;
+  readonly state: Pick<LiveState, "notifyGap" | "replace">;
   readonly cluster: Pick<Cluster, "applyConfChange" | "isRemoved" | "replaceMembership">;
   readonly applier: Pick<EntryApplier, "applied" | "appliedTerm">;
   readonly barrier: Pick<ReadBarrier, "applied" | "leaderChanged">;
   readonly proposals: Pick<Proposals, "leaderGone">;
   readonly proposer: Pick<Proposer, "retryLeaderless">;
-  readonly snapshots: Pick<SnapshotManager, "applied" | "replaced">;
+  readonly snapshots: Pick<SnapshotManager, "applied" | "cut" | "replaced">;
   readonly maintenance: Pick<Maintenance, "applied" | "compact">;
   readonly leadership: Pick<Leadership, "applied" | "changed" | "gone" | "transferLeadership" | "successor">;
   readonly appliedWait: Pick<AppliedWait, "applied">;
@@ -104,6 +104,15 @@ export class EventDispatcher {
     leadership.applied(index);
     this.#configurationChanged();
     snapshots.replaced(index);
+    maintenance.compact();
+  }
+
+  /** The entry leaves the log at once, because a member that joins later may be unable to apply it. */
+  revisionRaised(isNew: boolean): void {
+    const { snapshots, state, maintenance } = this.#deps;
+    snapshots.cut();
+    if (!isNew) return;
+    state.notifyGap();
     maintenance.compact();
   }
 

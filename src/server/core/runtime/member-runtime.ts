@@ -97,7 +97,7 @@ export class MemberRuntime {
     state.backend.onDiskFull((error) => this.#disk.full("store", error));
     this.#removal = new Removal(clock, logger);
     this.#appliedWait = new AppliedWait(clock, log.persisted.applied);
-    this.#raft = createRaft(options, given);
+    this.#raft = createRaft(options, { ...given, lossTerm: given.repair?.journal.lossTerm ?? 0 });
     this.#loop = new RaftLoop({ raft: this.#raft, wal: log.wal, clock, logger });
     this.#barrier = this.#createBarrier();
     this.#peers = this.#createPeers();
@@ -327,6 +327,7 @@ export class MemberRuntime {
         applied: (index) => this.#dispatcher.applied(index),
         spaceExhausted: () => this.#maintenance.spaceExhausted(),
         compacted: () => this.#maintenance.compact(),
+        raised: (isNew) => this.#dispatcher.revisionRaised(isNew),
         failed: this.#fail,
         took: (request, durationMs, rejection) => meter.took(request, durationMs, rejection),
       },

@@ -1,7 +1,8 @@
 // The segments may have the writes of entries after LevelDB's position, and they do not record the entries' indexes.
 // This file finds those entries by the keys and values that they write.
-import { crc32c } from "../../../platform/base/index.ts";
+import { crc32c, raisedAbove } from "../../../platform/base/index.ts";
 import type { Entry } from "../../../raft/index.ts";
+import { isRaiseEntry } from "../../../store/apply/index.ts";
 import type { KeySurvey } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { describeWrites, type EntryWrites, selectKeys } from "./entry-writes.ts";
@@ -67,6 +68,7 @@ export function findOverlap(log: GappedLog, survey: KeySurvey): Overlap {
   for (let at = Math.max(0, matchedEnd - 1); at < writes.length; at++) {
     const { puts, deletes, revoked } = writes[at]!;
     if (at >= matchedEnd && (puts.length + deletes.length > 0 || revoked !== undefined)) revisionMax++;
+    if (at >= matchedEnd && isRaiseEntry(log.entries[at]!)) revisionMax = raisedAbove(revisionMax);
     if ((at >= gap || main <= revisionMax) && mayBeWriter(writes[at]!)) end = at + 1;
     else if (end !== undefined && puts.length > 0 && !puts.some(leavesTrace)) break;
   }

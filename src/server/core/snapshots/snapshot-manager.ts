@@ -60,6 +60,11 @@ export class SnapshotManager {
     this.#own.replaced(index);
   }
 
+  /** See `RaftSnapshots.cut`. */
+  cut(): void {
+    this.#own.cut();
+  }
+
   /** See `RaftSnapshots.take`. */
   takeOwn(writeEntry: () => Promise<unknown>): Promise<void> {
     return this.#own.take(writeEntry);

@@ -124,6 +124,7 @@ async function rewriteLog(
   } finally {
     await log.wal.close();
   }
+  if (step.incomplete?.raisesRevision) await repair.journal.markLoss(hardState.term);
   if (step.incomplete !== undefined) await repair.journal.markIncomplete(hardState.term);
   logger.warn("rebuilt the WAL", {
     "last-index": last.index,

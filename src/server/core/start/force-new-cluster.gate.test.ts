@@ -5,6 +5,7 @@ import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { type Entry, EntryType, emptyConfState } from "../../../raft/index.ts";
+import { isRaiseEntry } from "../../../store/apply/index.ts";
 import { encodeConfChange } from "../../../store/membership/index.ts";
 import { createWal, openWal, SnapshotFiles } from "../../../store/wal/index.ts";
 import { raftpb } from "../../../wire/protobuf/index.ts";
@@ -50,10 +51,14 @@ async function logOf(entries: readonly Entry[], commit: number, disk = new Memor
   return { disk, log };
 }
 
-function force(log: OpenedLog, options: { storeIndex?: number; removed?: bigint; refused?: bigint } = {}) {
+function force(
+  log: OpenedLog,
+  options: { isRecovery?: boolean; storeIndex?: number; removed?: bigint; refused?: bigint } = {},
+) {
   return forceNewCluster(log, {
     storeIndex: options.storeIndex ?? 0,
     peerUrls: ["http://own:1"],
+    raisesRevision: options.isRecovery ?? false,
     isRemoved: (id) => id === options.removed,
     wasMade: ({ nodeId }) => nodeId !== options.refused,
     logger,
@@ -201,4 +206,12 @@ test("after a crash in the middle it can be forced again", async () => {
     assert.deepEqual((await readBack(torn)).entries, persisted.entries, `seed ${seed}`);
   }
   assert.deepEqual([...outcomes].sort(), ["", "6/8 1:b"], "crashes left both");
+});
+
+test("a recovery raises the revision before it removes a member, and upstream's flag does not", async () => {
+  const listRaises = ({ persisted }: OpenedLog) => persisted.entries.filter(isRaiseEntry).map(({ index }) => index);
+  const recovered = await force((await logOf(ofThree, 5)).log, { isRecovery: true });
+  assert.deepEqual([listRaises(recovered), recovered.persisted.hardState.commit], [[8], 10]);
+  assert.deepEqual(listRaises(await force(recovered, { isRecovery: true })), [8], "a finished one is not repeated");
+  assert.deepEqual(listRaises(await force((await logOf(ofThree, 5)).log)), []);
 });

@@ -8,6 +8,7 @@ import {
   membershipFrom,
   type PersistedState,
 } from "../../../raft/index.ts";
+import { raiseEntryData } from "../../../store/apply/index.ts";
 import { type ConfigurationChange, encodeConfChange } from "../../../store/membership/index.ts";
 import { raftpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
@@ -19,6 +20,8 @@ interface ForceOptions {
   readonly storeIndex: number;
   /** The peer URLs with which this member is added if it is missing from the configuration in its own log. */
   readonly peerUrls: readonly string[];
+  /** A recovery raises the revision. Upstream's flag does not. */
+  readonly raisesRevision: boolean;
   /** Whether the member was removed. A removed ID can never rejoin. */
   isRemoved(id: bigint): boolean;
   /** Returns true if a change was accepted when it was applied. `learners` are the learners before the change. */
@@ -59,10 +62,12 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
     );
   }
   const { term, vote, commit } = kept.hardState;
-  const added = changes.map((change, n): Entry => {
-    const data = raftpb.ConfChange.encode(encodeConfChange(change, 0n));
-    return { term, index: commit + 1 + n, type: EntryType.confChange, data };
-  });
+  const encode = (change: ConfigurationChange): Buffer => raftpb.ConfChange.encode(encodeConfChange(change, 0n));
+  // The raise comes first, so that no crash leaves this member alone without it. A repeated raise does no harm.
+  const added = [
+    ...(options.raisesRevision ? [{ type: EntryType.normal, data: raiseEntryData }] : []),
+    ...changes.map((change) => ({ type: EntryType.confChange, data: encode(change) })),
+  ].map((content, n): Entry => ({ term, index: commit + 1 + n, ...content }));
   options.logger.warn("forcing a new cluster with only this member", {
     "local-member-id": formatHexId(memberId),
     "commit-index": commit,

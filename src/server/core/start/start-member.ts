@@ -71,6 +71,7 @@ export async function startMember(
       : await forceNewCluster(reconciled, {
           storeIndex: consistentIndex.index,
           peerUrls: forced.peerUrls,
+          raisesRevision: recovery !== undefined,
           isRemoved: (id) => cluster.isRemoved(id),
           wasMade: (change, learners) => cluster.wasMade(change, learners),
           logger,

@@ -17,8 +17,8 @@ import { stepKeysDefault } from "../options/limits.ts";
 import type { LoadedState } from "./load-state.ts";
 
 /**
- * `written` is undefined if a snapshot has replaced the key space, so that any key may have changed.
- * @param written undefined: the key space was replaced, and anything may have changed
+ * `written` is undefined if the history has a gap: a snapshot has replaced the key space, or the revision was raised. Any
+ * key may then have changed.
  */
 export type ChangesListener = (revision: number, written: WriteResult | undefined) => void;
 
@@ -115,6 +115,11 @@ export class LiveState implements ReplicatedState {
     store.close().catch(() => undefined);
     lessor.demote();
     for (const listener of this.#authListeners) listener(() => true);
+    this.notifyGap();
+  }
+
+  /** Tells the listeners of `onChanges` that the history has a gap. */
+  notifyGap(): void {
     for (const listener of this.#listeners) listener(this.store.currentRevision, undefined);
   }
 

@@ -70,6 +70,7 @@ export async function replayEntries(
       spaceExhausted: ignore,
       // The member that opens the store removes the compacted data.
       compacted: ignore,
+      raised: ignore,
       took: ignore,
     },
   });

@@ -40,7 +40,7 @@ export class MemberWatches {
     return hub.openStream(sink, { progressIntervalMs: progressIntervalMs(progressNotifyMs, random) });
   }
 
-  /** Sends the events of a write to its watchers. `written` is undefined if a snapshot has replaced the store. */
+  /** Sends the events of a write to its watchers. `written` is undefined if the history has a gap. */
   notify(written: WriteResult | undefined): void {
     const { hub, state } = this.#deps;
     if (written === undefined) hub.replaceStore(state.store);

@@ -7052,6 +7052,8 @@ export interface InternalRaftRequest extends AnyMessage {
   readonly downgradeVersionTest: DowngradeVersionTestRequest | undefined;
   /** Only between appliances: a request to the v2 store, in clusters that may have members from 3.6 on, which panic on `v2`. Upstream members skip an empty `range` that another member has proposed, and do not know this field. */
   readonly v2BesideRange: Request | undefined;
+  /** Only between appliances from release 2.0 on: raises the revision after writes may have been lost. */
+  readonly raiseRevision: EmptyResponse | undefined;
 }
 
 export const InternalRaftRequest: Codec<InternalRaftRequest> = defineCodec({
@@ -7307,6 +7309,15 @@ export const InternalRaftRequest: Codec<InternalRaftRequest> = defineCodec({
       repeated: false,
       presence: "explicit",
     },
+    {
+      protoName: "raise_revision",
+      name: "raiseRevision",
+      number: 19002,
+      type: "message",
+      codec: () => EmptyResponse,
+      repeated: false,
+      presence: "explicit",
+    },
   ],
   create(fields: Partial<InternalRaftRequest> = {}): InternalRaftRequest {
     return {
@@ -7344,6 +7355,7 @@ export const InternalRaftRequest: Codec<InternalRaftRequest> = defineCodec({
       downgradeInfoSet: fields.downgradeInfoSet,
       downgradeVersionTest: fields.downgradeVersionTest,
       v2BesideRange: fields.v2BesideRange,
+      raiseRevision: fields.raiseRevision,
       unknown: fields.unknown,
     };
   },
@@ -7385,10 +7397,19 @@ export const InternalRaftRequest: Codec<InternalRaftRequest> = defineCodec({
     if (message.downgradeInfoSet !== undefined) size += 2 + sizeDelimited(DowngradeInfoSetRequest.size(message.downgradeInfoSet));
     if (message.downgradeVersionTest !== undefined) size += 3 + sizeDelimited(DowngradeVersionTestRequest.size(message.downgradeVersionTest));
     if (message.v2BesideRange !== undefined) size += 3 + sizeDelimited(Request.size(message.v2BesideRange));
+    if (message.raiseRevision !== undefined) size += 3 + sizeDelimited(EmptyResponse.size(message.raiseRevision));
     return size;
   },
   writeBefore(message: InternalRaftRequest, into: Buffer, at: number): number {
     if (message.unknown !== undefined) at = writeRawBefore(message.unknown, into, at);
+    if (message.raiseRevision !== undefined) {
+      const end = at;
+      at = EmptyResponse.writeBefore(message.raiseRevision, into, end);
+      at = writeVarintBefore(end - at, into, at);
+      into[--at] = 9;
+      into[--at] = 163;
+      into[--at] = 210;
+    }
     if (message.v2BesideRange !== undefined) {
       const end = at;
       at = Request.writeBefore(message.v2BesideRange, into, end);
@@ -7653,6 +7674,7 @@ export const InternalRaftRequest: Codec<InternalRaftRequest> = defineCodec({
     let downgradeInfoSet: DowngradeInfoSetRequest | undefined;
     let downgradeVersionTest: DowngradeVersionTestRequest | undefined;
     let v2BesideRange: Request | undefined;
+    let raiseRevision: EmptyResponse | undefined;
     let runs: UnknownRuns | undefined;
     while (reader.at < reader.end) {
       const tag = reader.tag("etcdserverpb.InternalRaftRequest");
@@ -7858,6 +7880,12 @@ export const InternalRaftRequest: Codec<InternalRaftRequest> = defineCodec({
           reader.leave(outer);
           break;
         }
+        case 152018: {
+          const outer = reader.enter("etcdserverpb.InternalRaftRequest.raise_revision");
+          raiseRevision = EmptyResponse.read(reader);
+          reader.leave(outer);
+          break;
+        }
         default:
           runs = reader.skip(tag, runs, InternalRaftRequest);
       }
@@ -7897,6 +7925,7 @@ export const InternalRaftRequest: Codec<InternalRaftRequest> = defineCodec({
       downgradeInfoSet,
       downgradeVersionTest,
       v2BesideRange,
+      raiseRevision,
       unknown: reader.unknown(runs),
     };
   },
