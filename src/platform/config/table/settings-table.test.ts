@@ -87,12 +87,12 @@ test("a name means the same with or without experimental", () => {
   assert.equal(settingByFlag.get("corrupt-check-time")?.flag, "corrupt-check-time");
 });
 
-test("defaults are etcd's", () => {
+test("defaults are etcd's, except that foreign web pages are not allowed", () => {
   for (const fact of facts.flags) {
     const named = settingByFlag.get(fact.name);
     assert.ok(named !== undefined);
     const { kind, default: appliance } = findRow(named.name);
-    const theirs = fact.default;
+    const theirs = ["cors", "host-whitelist"].includes(fact.name) ? "" : fact.default;
     assert.equal(kind.format(kind.parse(appliance)), kind.format(kind.parse(theirs)), fact.name);
   }
 });
