@@ -273,14 +273,12 @@ export class MemberLeases {
   /** Checks permissions for the keys in a response, which may be many, in any order. */
   async #checkRead(identity: Identity, keys: readonly string[]): Promise<void> {
     const { state, clock } = this.#deps;
-    const { revision } = state.auth;
     if (keys.length === 0 || state.auth.findRejection(identity, { to: "administer" }) === undefined) return;
     const slicer = new Slicer(clock);
     for (const key of keys) {
       state.auth.check(identity, { to: "read", key, end: "" });
       if (slicer.isDue) await slicer.pause();
     }
-    if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
   }
 
   /** `timeToLive` on behalf of another member. @throws {EtcdError} NotLeader, Timeout */

@@ -1,4 +1,4 @@
-import { type Clock, etcdError } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import {
   checkComparedKeys,
@@ -33,6 +33,9 @@ import { PrefixSize } from "../state-machine/prefix-size.ts";
 import type { MemberUsers } from "../users/member-users.ts";
 import { CostlyTxns } from "./costly-txns.ts";
 import type { MemberAlarms } from "./member-alarms.ts";
+
+/** A write is proposed again for at most this long, if changes of users or roles keep overtaking it. */
+const repeatMsMax = 5_000;
 
 interface MemberKvDeps {
   readonly state: LiveState;
@@ -104,10 +107,36 @@ export class MemberKv {
     if (request.physical) await finishCompaction(state);
   }
 
-  /** Proposes a request. If it would exceed the quota, it is rejected before it reaches the log, and raises NOSPACE. */
-  async write<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
+  /**
+   * Proposes a request. If it would exceed the quota, it is rejected before it reaches the log, and raises NOSPACE.
+   *
+   * An entry has no effect if any user or role has changed since its permissions were checked. It is then checked and
+   * proposed again, unless the change has made the caller's token expire.
+   */
+  write<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
     fields: Fields,
     identity: Identity = anonymous,
+  ): Promise<ResultOf<keyof Fields & RequestKind>> {
+    const write = () => this.#writeOnce(fields, identity);
+    return identity === anonymous || identity.expiresWithRevision ? write() : this.#repeatIfOvertaken(write);
+  }
+
+  async #repeatIfOvertaken<Result>(write: () => Promise<Result>): Promise<Result> {
+    const { clock } = this.#deps;
+    for (let endMs: number | undefined; ; ) {
+      try {
+        return await write();
+      } catch (error) {
+        endMs ??= clock.monotonicMs() + repeatMsMax;
+        if (!(error instanceof EtcdError && error.kind === "AuthOldRevision") || clock.monotonicMs() >= endMs)
+          throw error;
+      }
+    }
+  }
+
+  async #writeOnce<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
+    fields: Fields,
+    identity: Identity,
   ): Promise<ResultOf<keyof Fields & RequestKind>> {
     const { state, proposer, users, alarms } = this.#deps;
     const late = users.confirm(identity, fields);
@@ -139,6 +168,11 @@ export class MemberKv {
     });
   }
 
+  /** A serializable read for the member itself, which needs no permission. */
+  rangeUnchecked(request: etcdserverpb.RangeRequest): RangeResult | Promise<RangeResult> {
+    return this.#read(request, undefined);
+  }
+
   #rangeNow(
     request: etcdserverpb.RangeRequest,
     identity: Identity,
@@ -148,24 +182,23 @@ export class MemberKv {
     return this.#readFor(identity, [permissionForRange(request)], () => this.#read(request, client));
   }
 
-  /**
-   * Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is
-   * ready.
-   */
+  /** Checks the caller's permissions before the read, and again after it if it has paused. */
   #readFor<Result>(
     identity: Identity,
     needs: readonly RequiredPermission[],
     read: () => Result | Promise<Result>,
   ): Result | Promise<Result> {
     const { state } = this.#deps;
-    const { revision } = identity;
-    for (const need of needs) state.auth.check(identity, need);
-    const isCurrent = (result: Result): Result => {
-      if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
-      return result;
+    const check = (): void => {
+      for (const need of needs) state.auth.check(identity, need);
     };
+    check();
     const result = read();
-    return result instanceof Promise ? result.then(isCurrent) : isCurrent(result);
+    if (!(result instanceof Promise)) return result;
+    return result.then((ready: Result) => {
+      check();
+      return ready;
+    });
   }
 
   #read(request: etcdserverpb.RangeRequest, client: ReadClient | undefined): RangeResult | Promise<RangeResult> {
