@@ -6,6 +6,7 @@ import { rows as lightLoadRows } from "./fleet/light-load.ts";
 import { rows as fleetRows } from "./fleet/rows.ts";
 import { rows as manyKeysRows } from "./many-keys.ts";
 import { rows as proxyRows } from "./proxy.ts";
+import { rows as queueRows } from "./queues.ts";
 import type { Row } from "./row.ts";
 import { rows as memberRows } from "./rows.ts";
 import { rows as largeDatabaseRows } from "./steady/large-database.ts";
@@ -22,6 +23,7 @@ export const allRows: readonly Row[] = [
   manyKeysRows,
   tlsRows,
   userRows,
+  queueRows,
   toolRows,
   proxyRows,
   fleetRows,

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byTier, testSeeds } from "../../src/platform/base/testing/test-run.ts";
-import { candidateKey, oldestCandidate } from "../../src/server/api/candidates.ts";
+import { oldestCandidate } from "../../src/server/api/candidate-queue.ts";
+import { candidateKey } from "../../src/server/api/candidates.ts";
 import { campaign } from "../../src/server/api/election.ts";
 import { lock } from "../../src/server/api/lock.ts";
 import { openCall } from "../../src/server/api/testing/open-call.ts";

@@ -3,8 +3,9 @@ import type { Identity } from "../../store/auth/index.ts";
 import { type CancelReason, type ServerCall, StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
-import { onChangesFor } from "./call-changes.ts";
 import { reportWrite } from "./call-writes.ts";
+import { allCandidates, candidatePrefix, permissionForQueue, waitForOldest } from "./candidate-queue.ts";
+import { StreamAccess } from "./stream-access.ts";
 
 // Locks and elections work alike: each candidate puts a key, named after its lease, under a common prefix. The oldest
 // key (smallest create revision) wins, and the others wait until the keys before theirs are deleted (etcd:
@@ -18,16 +19,7 @@ import { reportWrite } from "./call-writes.ts";
 // Release 1.3 rewrites a key only once, so the second rule cannot be replaced by another rewrite.
 
 const { RangeRequest, RequestOp, PutRequest, Compare, DeleteRangeRequest, TxnRequest } = etcdserverpb;
-const { CompareResult, CompareTarget, SortOrder, SortTarget } = etcdserverpb;
-
-/** A candidate that waits until all older candidates are gone. */
-interface Waiter {
-  readonly name: Buffer;
-  readonly revision: number;
-  readonly call: ServerCall;
-  /** The identity from the start of the call. It stays valid if the token expires during the wait. */
-  readonly identity: Identity;
-}
+const { CompareResult, CompareTarget } = etcdserverpb;
 
 interface Candidate {
   readonly name: Buffer;
@@ -43,7 +35,8 @@ interface Candidate {
 interface Position {
   readonly createRevision: number;
   readonly modRevision: number;
-  readonly isOldest: boolean;
+  /** Whether there is no other candidate. */
+  readonly isAlone: boolean;
   readonly hasValue: boolean;
   /** The revision of the store. */
   readonly revision: number;
@@ -73,24 +66,6 @@ export function candidateKey(name: Buffer, lease: bigint): Buffer {
   return Buffer.concat([candidatePrefix(name), Buffer.from(lease.toString(16))]);
 }
 
-export function candidatePrefix(name: Buffer): Buffer {
-  return Buffer.concat([name, slash]);
-}
-
-const slash = Buffer.from("/");
-
-/** Requests the oldest candidate, also as part of a transaction. */
-export function oldestCandidate(name: Buffer): etcdserverpb.RangeRequest {
-  const prefix = candidatePrefix(name);
-  return RangeRequest.create({
-    key: prefix,
-    rangeEnd: prefixEnd(prefix),
-    sortOrder: SortOrder.ASCEND,
-    sortTarget: SortTarget.CREATE,
-    limit: 1n,
-  });
-}
-
 export function putOperation(
   key: Buffer,
   { value, lease }: { readonly value: Buffer; readonly lease: bigint },
@@ -113,39 +88,41 @@ export function createdAt(key: Buffer, revision: number): etcdserverpb.Compare {
  * @returns undefined if the key was deleted during the wait
  */
 export async function waitForTurn(member: Member, candidate: Candidate): Promise<Turn | undefined> {
-  const { name, key, call, identity } = candidate;
+  const { name, key, call } = candidate;
   const byKey = keyUsers.getOrInsertComputed(member, () => new Map());
   const id = key.toString("latin1");
   const users = byKey.getOrInsert(id, { calls: 0, written: undefined });
   users.calls++;
-  let cancellation: Error | undefined;
-  const stopListening = onCancelled(call, (reason) => {
-    cancellation = reason;
-  });
-  const enter = async (rewrites: boolean): Promise<Position> => {
-    const { hasWritten, ...position } = await enterQueue(member, candidate, { rewrites });
+  const ended = new AbortController();
+  const { signal } = ended;
+  call.onCancel((reason) => ended.abort(cancellationError(reason)));
+  const enter = async (identity: Identity, rewrites: boolean): Promise<Position> => {
+    if (rewrites) signal.throwIfAborted();
+    const { hasWritten, ...position } = await enterQueue(member, { ...candidate, identity }, { rewrites });
     if (hasWritten || position.modRevision === users.written?.modRevision) users.written = { ...position, candidate };
-    if (cancellation !== undefined) throw cancellation;
     return position;
   };
+  const isPermanent = async ({ createRevision, modRevision, isAlone }: Position): Promise<boolean> =>
+    modRevision !== createRevision &&
+    (isAlone || (await waitForOldest(member, { name, revision: 0, signal })) === createRevision);
   try {
     // The rewrite is a second step, so that a cancelled call that commits late leaves its repetition's key alone.
-    const entered = await enter(false);
-    const isPermanent = entered.isOldest && entered.modRevision !== entered.createRevision;
-    const isUsable = entered.hasValue && (isPermanent || entered.modRevision === users.written?.modRevision);
-    const { createRevision, isOldest, revision } = isUsable ? entered : await enter(true);
+    const entered = await enter(candidate.identity, false);
+    const access = guardAccess(member, candidate, (error) => ended.abort(error));
+    const isOwnWrite = entered.modRevision === users.written?.modRevision;
+    const isUsable = entered.hasValue && (isOwnWrite || (await isPermanent(entered)));
+    const { createRevision, isAlone, revision } = isUsable ? entered : await enter(access.identity, true);
     let oldestAt: number | undefined = revision;
-    if (!isOldest) {
-      await waitForPredecessors(member, { name, revision: createRevision, call, identity });
-      const found = await member.kv.range(RangeRequest.create({ key, keysOnly: true }), identity);
-      if (cancellation !== undefined) throw cancellation;
+    if (!isAlone) {
+      await waitForOldest(member, { name, revision: createRevision, signal });
+      const found = await member.kv.range(RangeRequest.create({ key, keysOnly: true }), access.identity);
       oldestAt = firstKeyValue(found)?.createRevision === createRevision ? found.revision : undefined;
     }
+    signal.throwIfAborted();
     if (users.written?.createRevision === createRevision) users.written = undefined;
     if (oldestAt === undefined) return undefined;
     return { createRevision, enteredAt: Math.max(entered.revision, createRevision), oldestAt };
   } finally {
-    stopListening();
     if (--users.calls === 0) {
       byKey.delete(id);
       const { written } = users;
@@ -163,11 +140,12 @@ async function enterQueue(
   const put = putOperation(key, { value: value ?? Buffer.alloc(0), lease });
   const touch = RequestOp.create({ requestPut: PutRequest.create({ key, ignoreValue: true, ignoreLease: true }) });
   const own = RequestOp.create({ requestRange: RangeRequest.create({ key }) });
-  const oldest = RequestOp.create({ requestRange: { ...oldestCandidate(name), keysOnly: true } });
+  // A count reads no keys, unlike a search for the oldest. It also requires the permission to read the queue.
+  const count = RequestOp.create({ requestRange: { ...allCandidates(name), countOnly: true } });
   const request = TxnRequest.create({
     compare: [createdAt(key, 0)],
-    success: [put, oldest],
-    failure: rewrites ? [value === undefined ? touch : put, own, oldest] : [own, oldest],
+    success: [put, count],
+    failure: rewrites ? [value === undefined ? touch : put, own, count] : [own, count],
   });
   const { succeeded, responses, revision } = reportWrite(call, await member.kv.txn(request, identity));
   const found = succeeded ? undefined : firstKeyValue(responses.at(-2) as RangeResult);
@@ -175,7 +153,7 @@ async function enterQueue(
   return {
     createRevision,
     modRevision: found?.modRevision ?? revision,
-    isOldest: firstKeyValue(responses.at(-1) as RangeResult)?.createRevision === createRevision,
+    isAlone: (responses.at(-1) as RangeResult).count === 1,
     hasValue: found === undefined || value === undefined || found.value.equals(value),
     revision,
     hasWritten: succeeded || rewrites,
@@ -185,7 +163,7 @@ async function enterQueue(
 /** Deletes the key, unless it has been written since, or a call at another member may have succeeded with it. */
 async function leaveQueue(
   member: Member,
-  { name, key, call, identity }: Candidate,
+  { name, key, call }: Candidate,
   { createRevision, modRevision }: Position,
 ): Promise<void> {
   const remove = RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key }) });
@@ -207,7 +185,10 @@ async function leaveQueue(
   const success = [modRevision === createRevision ? remove : removeUnlessOldest];
   for (let attempt = 1; ; attempt++) {
     try {
-      reportWrite(call, await member.kv.txn(TxnRequest.create({ compare: [isUnchanged], success }), identity));
+      reportWrite(
+        call,
+        await member.kv.txn(TxnRequest.create({ compare: [isUnchanged], success }), member.users.itself),
+      );
       return;
     } catch (error) {
       // A client that still waits gets the error at once, so that it can try another member.
@@ -220,71 +201,25 @@ function firstKeyValue({ payloads: [first] }: RangeResult): mvccpb.KeyValue | un
   return first === undefined ? undefined : decodePayload(first);
 }
 
-/** Resolves when no candidate older than `revision` is left; rejects if the call ends first. */
-export async function waitForPredecessors(member: Member, { name, revision, call, identity }: Waiter): Promise<void> {
-  for (;;) {
-    const predecessor = await findPredecessor(member, { name, revision, call, identity });
-    if (predecessor === undefined) return;
-    await waitForDelete(member, { ...predecessor, call });
-  }
-}
-
-/**
- * The next older candidate. Its key is a copy, because a view would keep a page of the store in memory during the wait.
- */
-interface Predecessor {
-  readonly key: string;
-  readonly createRevision: mvccpb.KeyValue["createRevision"];
-}
-
-async function findPredecessor(member: Member, { name, revision, identity }: Waiter): Promise<Predecessor | undefined> {
-  const request = RangeRequest.create({
-    ...oldestCandidate(name),
-    sortOrder: SortOrder.DESCEND,
-    maxCreateRevision: BigInt(revision - 1),
-    keysOnly: true,
-  });
-  const [last] = (await member.kv.range(request, identity)).payloads;
-  if (last === undefined) return undefined;
-  const { key, createRevision } = decodePayload(last);
-  return { key: key.toString("latin1"), createRevision };
-}
-
-/** Resolves when this key is deleted or recreated. */
-async function waitForDelete(
+/** Checks the user's permissions now, and after each change. A later denial goes to `fail`. @throws {EtcdError} */
+function guardAccess(
   member: Member,
-  { key, createRevision, call }: Predecessor & { readonly call: ServerCall },
-): Promise<void> {
-  const isGone = (): boolean => {
-    const state = member.kv.keyState(key);
-    return state !== "changing" && state?.createRevision !== createRevision;
+  { name, key, call, identity }: Candidate,
+  fail: (error: unknown) => void,
+): StreamAccess {
+  const { metadata, peer } = call;
+  const access = new StreamAccess(member, { metadata, peer, abort: fail, onOver: (stop) => call.onOver(stop) });
+  const review = (): void => {
+    access.requireUser();
+    const denial =
+      access.findDenial(permissionForQueue(name)) ??
+      access.findDenial({ to: "write", key: key.toString("latin1"), end: "" });
+    if (denial !== undefined) throw denial;
   };
-  if (isGone()) return;
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const stopListening = onChangesFor({ kv: member.kv, call }, (_revision, written) => {
-    const isListed = written !== undefined && written.span === undefined;
-    const mayBeGone = !isListed || written.changes.some((change) => change.key === key);
-    if (mayBeGone && isGone()) resolve();
-  });
-  // Rejects at once if the call is already cancelled.
-  const stopWaiting = onCancelled(call, reject);
-  try {
-    await promise;
-  } finally {
-    stopListening();
-    stopWaiting();
-  }
-}
-
-/** Runs `listener` with the reason if the caller cancels or times out before `stop` is called. @returns `stop` */
-function onCancelled(call: Pick<ServerCall, "onCancel">, listener: (reason: Error) => void): () => void {
-  let isListening = true;
-  call.onCancel((reason) => {
-    if (isListening) listener(cancellationError(reason));
-  });
-  return () => {
-    isListening = false;
-  };
+  access.accept(identity);
+  if (member.users.isAuthEnabled) review();
+  access.onChanges(review);
+  return access;
 }
 
 function cancellationError(reason: CancelReason): Error {

@@ -9,11 +9,10 @@ import {
 } from "../../../test/sim/member-incarnation.ts";
 import { etcdError } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { anonymous } from "../../store/auth/index.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
-import { waitForPredecessors } from "./candidates.ts";
+import { waitForOldest } from "./candidate-queue.ts";
 import { campaign, leader, proclaim, resign } from "./election.ts";
 import { lock, unlock } from "./lock.ts";
 import { observe } from "./observe-election.ts";
@@ -65,7 +64,7 @@ test("a waiter whose predecessor is removed by a large delete waits until the de
     await new Promise((resolve) => setImmediate(resolve));
   }
   assert.equal(isDeleted, false);
-  await waitForPredecessors(member, { name, revision: 1_000, call: openCall(), identity: anonymous });
+  await waitForOldest(member, { name, revision: Number(first!.rev) + 1, signal: new AbortController().signal });
   assert.equal(member.kv.keyState(key), undefined, "not before the last step");
   await deleted;
   assert.equal((await member.kv.range(RangeRequest.create(range))).count, 0);
@@ -255,6 +254,26 @@ for (const [method, enter] of Object.entries(recipes)) {
       }
     });
   }
+
+  test(`${method}: a long queue is served in order, and is read once for many candidates`, async (t) => {
+    const member = await startMember(t);
+    // The keys sort in another order than their revisions.
+    const ids = Array.from({ length: 700 }, (_, n) => BigInt(700 - n));
+    await Promise.all(ids.map((id) => member.leases.grant(etcdserverpb.LeaseGrantRequest.create({ id, ttl: 60n }))));
+    const [reads, txns] = [t.mock.method(member.kv, "rangeUnchecked"), t.mock.method(member.kv, "txn")];
+    const served: bigint[] = [];
+    const turns = ids.map((id) => enter(member, id).then(() => served.push(id)));
+    for (const [n, id] of ids.entries()) {
+      await turns[n];
+      assert.deepEqual(served.slice(n), [id]);
+      await member.leases.revoke(id);
+    }
+    assert.ok(reads.mock.callCount() < 10, `${reads.mock.callCount()} reads`);
+    const ranges = txns.mock.calls.flatMap(({ arguments: [txn] }) =>
+      txn.success.flatMap((op) => op.requestRange ?? []),
+    );
+    assert.deepEqual(new Set(ranges.map(({ countOnly }) => countOnly)), new Set([true]));
+  });
 
   test(`${method}: the key of failed calls goes even if its turn comes before the clean-up`, async (t) => {
     const { wait, remove, hasKey } = await setUp(t);

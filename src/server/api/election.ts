@@ -5,7 +5,8 @@ import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member } from "../core/index.ts";
 import { identify } from "./call-credentials.ts";
 import { reportWrite } from "./call-writes.ts";
-import { candidateKey, createdAt, oldestCandidate, putOperation, waitForTurn } from "./candidates.ts";
+import { oldestCandidate } from "./candidate-queue.ts";
+import { candidateKey, createdAt, putOperation, waitForTurn } from "./candidates.ts";
 
 const { DeleteRangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { CampaignResponse, LeaderKey, LeaderResponse, ProclaimResponse, ResignResponse } = v3electionpb;

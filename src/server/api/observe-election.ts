@@ -1,10 +1,10 @@
-import { type Clock, EtcdError, smallCallBytes } from "../../platform/base/index.ts";
+import { type Clock, smallCallBytes } from "../../platform/base/index.ts";
 import type { ServerCall } from "../../wire/grpc/index.ts";
 import { type mvccpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
 import { identify } from "./call-credentials.ts";
-import { candidatePrefix, oldestCandidate } from "./candidates.ts";
+import { candidatePrefix, oldestCandidate, permissionForQueue } from "./candidate-queue.ts";
 import { StreamAccess } from "./stream-access.ts";
 import { StreamRoom } from "./stream-room.ts";
 
@@ -102,23 +102,21 @@ class ElectionObserver {
     }
   }
 
-  /** @returns undefined if users, roles or authentication have changed during the read */
+  /** @returns undefined if authentication was enabled during the read */
   async #search(): Promise<Awaited<ReturnType<Member["kv"]["range"]>> | undefined> {
     const { request, call } = this.#observation;
     const identity = this.#isAdmitted ? this.#access.identity : identify(this.#member, call);
     try {
       return await this.#member.kv.range(oldestCandidate(request.name), identity);
     } catch (error) {
-      const isOutdated = error instanceof EtcdError && error.kind === "AuthOldRevision";
-      if (this.#isAdmitted && (isOutdated || identity !== this.#access.identity)) return undefined;
+      if (this.#isAdmitted && identity !== this.#access.identity) return undefined;
       throw error;
     }
   }
 
   /** This follows the first search, which is linearizable. Before it, the member may not know of a new permission. */
   #admit(): void {
-    const { key, rangeEnd } = oldestCandidate(this.#observation.request.name);
-    const need = { to: "read", key: key.toString("latin1"), end: rangeEnd.toString("latin1") } as const;
+    const need = permissionForQueue(this.#observation.request.name);
     this.#access.admit(need);
     this.#isAdmitted = true;
     this.#access.onChanges(() => {

@@ -7,8 +7,9 @@ import { identify } from "./call-credentials.ts";
 type Call = Pick<ServerCall, "metadata" | "peer" | "abort" | "onOver">;
 
 /**
- * The permissions of a stream that delivers changes. Its token is checked only when it asks for something. From then on
- * the user's current permissions decide, so the stream outlives its token, but not its access.
+ * The permissions of a stream that delivers changes, or of a call that waits for a lock. Its token is checked only when
+ * it asks for something. From then on the user's current permissions decide, so it outlives its token, but not its
+ * access.
  */
 export class StreamAccess {
   readonly #member: Pick<Member, "users">;
@@ -30,7 +31,13 @@ export class StreamAccess {
     const { users } = this.#member;
     const identity = identify(this.#member, this.#call);
     users.check(identity, need);
-    if (users.isAuthEnabled) this.#user ??= { name: identity.user, identity: users.withoutToken(identity) };
+    if (users.isAuthEnabled) this.accept(identity);
+  }
+
+  /** Takes the user from a request of this call that has succeeded. @throws {EtcdError} */
+  accept(identity: Identity): void {
+    if (identity === anonymous) return;
+    this.#user ??= { name: identity.user, identity: this.#member.users.withoutToken(identity) };
   }
 
   /**

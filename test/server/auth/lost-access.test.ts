@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { etcdserverpb as pb, services } from "../../../src/wire/protobuf/index.ts";
+import { etcdserverpb as pb, services, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { WatchingClient } from "../../proxy/grpc/support/watching.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { TestServer } from "../../support/server.ts";
@@ -55,6 +55,37 @@ for (const tokens of ["simple", "jwt"]) {
     assert.deepEqual(watching.events(0n), []);
     await eventually("the websocket gets a response", async () => messages.length > 1);
     assert.match(messages[1]!, /"canceled":true.*permission denied/);
+  });
+
+  test(`with ${tokens} tokens, a wait for a lock outlives its token, but not its permission`, async (t) => {
+    const secret = join(await temporaryDirectory(t), "secret");
+    await writeFile(secret, "s".repeat(32));
+    const type = tokens === "jwt" ? `jwt,sign-method=HS256,priv-key=${secret}` : tokens;
+    const server = await TestServer.start("appliance", ["--bcrypt-cost=4", `--auth-token=${type}`]);
+    t.after(() => server.stop());
+    const grants = ["a", "b"].map((key) => ({ kind: "READWRITE" as const, key: `${key}/`, end: `${key}0` }));
+    const { client, as } = await startUsers(server.endpoint, { ann: grants });
+    t.after(() => client.close());
+    const root = () => logIn(client, "root");
+    const { Lock, Unlock } = services["v3lockpb.Lock"];
+    const count = async (name: string) => {
+      const range = pb.RangeRequest.create(buffers({ key: `${name}/`, end: `${name}0` }));
+      return (await (await root()).request(services["etcdserverpb.KV"].Range, range)).count;
+    };
+    const request = (name: string) => v3lockpb.LockRequest.create({ name: Buffer.from(name) });
+    await as("root").request(Lock, request("a"));
+    const { key } = await as("root").request(Lock, request("b"));
+    const [denied, served] = ["a", "b"].map((name) => as("ann").try(Lock, request(name)));
+    await eventually("both wait", async () => (await count("a")) + (await count("b")) === 4);
+
+    // This ends her tokens of either type.
+    const change = pb.AuthUserChangePasswordRequest.create({ name: "ann", password: "new" });
+    await (await root()).request(Auth.UserChangePassword, change);
+    const revocation = pb.AuthRoleRevokePermissionRequest.create({ role: "ann", ...buffers(grants[0]!) });
+    await (await root()).request(Auth.RoleRevokePermission, revocation);
+    assert.deepEqual([await denied, await count("a")], ["2 etcdserver: permission denied", 1]);
+    await (await root()).request(Unlock, v3lockpb.UnlockRequest.create({ key }));
+    assert.deepEqual([await served, await count("b")], ["allowed", 1]);
   });
 }
 

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 const mutants: readonly Pick<Mutant, "name" | "find" | "replace">[] = [
   {
     name: "a repeated call uses a key that its creator may still delete",
-    find: "isUsable ? entered : await enter(true)",
+    find: "isUsable ? entered : await enter(access.identity, true)",
     replace: "entered",
   },
   {
@@ -18,8 +18,8 @@ const mutants: readonly Pick<Mutant, "name" | "find" | "replace">[] = [
   },
   {
     name: "a call that is cancelled while it creates the only key keeps it",
-    find: "if (cancellation !== undefined) throw cancellation;\n    return position;",
-    replace: "return position;",
+    find: "signal.throwIfAborted();\n    if (users.written?.createRevision",
+    replace: "if (users.written?.createRevision",
   },
 ];
 

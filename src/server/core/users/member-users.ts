@@ -147,6 +147,11 @@ export class MemberUsers {
     return identity instanceof HostUser ? identity : new CurrentUser(this.#deps.state, identity.user);
   }
 
+  /** The identity with which the member removes what a caller has left behind, whatever that caller may do by now. */
+  get itself(): Identity {
+    return this.isAuthEnabled ? this.withoutToken(this.#deps.state.auth.itself) : anonymous;
+  }
+
   /** See `LiveState.onAuthChanges`. */
   onChanges(listener: AuthListener): () => void {
     return this.#deps.state.onAuthChanges(listener);
