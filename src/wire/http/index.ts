@@ -46,6 +46,7 @@ export {
   pushLimits,
   type ReportedMember,
 } from "./proxy-protocol.ts";
+export { explainRejections } from "./rejected-requests.ts";
 export { parseTarget, type RequestTarget } from "./request-target.ts";
 export { http1Server, http2Handler, onClientGone } from "./serve.ts";
 export { streamText } from "./stream-text.ts";

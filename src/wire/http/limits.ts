@@ -25,7 +25,7 @@ export const pipelinedRequestsMax = 1_000;
 /** Maximum size of a websocket message. Beyond it the websocket is closed. */
 export const websocketMessageBytesMax = 64 * 1024 ** 2;
 
-/** A line of a JSON stream is collected up to this size, so that it can be sent as one HTTP/1.1 chunk. */
+/** A line of a JSON stream is collected up to this size, so that it can be sent as one chunk or websocket frame. */
 export const wholeLineBytesMax = 64 << 20;
 /** The memory overhead of a request or websocket, for its parser, streams and generators. */
 export const requestStateBytes = 12 * 1024;

@@ -9,9 +9,9 @@ export interface RequestTarget extends Pick<HttpRequest, "path" | "query" | "raw
   readonly originForm: string;
 }
 
-/** Splits a target. The path is neither decoded nor normalized. */
+/** Splits a target. The path is neither decoded nor normalized. Bytes above 127, which HTTP/2 passes, are escaped. */
 export function parseTarget(sent: string): RequestTarget {
-  const rest = sent.replace(absoluteForm, "");
+  const rest = sent.replace(absoluteForm, "").replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
   const originForm = rest === "" || rest.startsWith("?") ? `/${rest}` : rest;
   const mark = originForm.indexOf("?");
   const rawQuery = mark < 0 ? "" : originForm.slice(mark + 1);

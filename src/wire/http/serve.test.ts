@@ -4,6 +4,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { InvariantError, type Logger } from "../../platform/base/index.ts";
 import { type HttpHandler, type HttpResponse, redirectResponse } from "./http-handler.ts";
+import { parseTarget } from "./request-target.ts";
 import { http1Server } from "./serve.ts";
 
 const nobody = (): void => undefined;
@@ -12,7 +13,7 @@ const logger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobod
 /** A connection to an HTTP server that gets its sockets from another one. */
 async function connected(t: TestContext, handler: HttpHandler, options: Parameters<typeof http1Server>[2] = {}) {
   const errors: unknown[] = [];
-  const http = http1Server({ handle: handler, acceptsWebsocket: () => false }, logger, {
+  const http = http1Server({ handle: handler, acceptsWebsocket: () => true }, logger, {
     onInternalError: (error) => void errors.push(error),
     ...options,
   });
@@ -157,3 +158,48 @@ for (const [status, ...pieces] of [
     assert.deepEqual((await client.toArray()).join("").match(/(?<=HTTP\/1\.1 )\d+/g), [status]);
   });
 }
+
+for (const [rest, wanted] of [
+  ["?v=Zürich HTTP/1.1", /^HTTP\/1.1 400 .*must be percent-encoded.*curl/s],
+  ["?v=Z%C3%BCrich HTTP/1.1", /^HTTP\/1.1 200 /],
+  [`?v=${"a".repeat(20_000)} HTTP/1.1`, /^HTTP\/1.1 431 .*send long values in the body/s],
+  [" HTTP/1.1\r\nContent-Length: 0\r\nContent-Length: 0", /^HTTP\/1.1 400 .*either one Content-Length/s],
+  [" HTTP/1.1\r\nContent-Length: 1\r\nTransfer-Encoding: chunked", /^HTTP\/1.1 400 .*either one Content-Length/s],
+  [" HTTP/1.1\r\nExpect:", /^HTTP\/1.1 200 /],
+  [" HTTP/1.1\r\nExpect: more", /^HTTP\/1.1 417 .*100-continue/s],
+] as const) {
+  test(`${JSON.stringify(rest.slice(0, 60))} is served, or told the remedy`, async (t) => {
+    const { client } = await connected(t, echo);
+    client.write(`PUT /key${rest}\r\nHost: x\r\nConnection: close\r\n\r\n`);
+    assert.match(await textUntilClosed(client), wanted);
+  });
+}
+
+test("the raw bytes of an HTTP/2 target are read as UTF-8", () => {
+  const { query, originForm } = parseTarget(Buffer.from("/key?v=Zürich").toString("latin1"));
+  assert.deepEqual([query.get("v"), originForm], ["Zürich", "/key?v=Z%c3%bcrich"]);
+});
+
+test("each line of a response is one websocket frame, however it was produced", async (t) => {
+  const long = "é".repeat(100_000);
+  async function* body(): AsyncGenerator<string> {
+    yield* ["{a", "}\n{b}\n", long, long, "\n", "last"];
+  }
+  const { client } = await connected(t, async () => ({ status: 200, headers: {}, body: body() }));
+  const fields = `Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==`;
+  client.write(`GET / HTTP/1.1\r\nHost: localhost\r\n${fields}\r\n\r\n`);
+  const closeFrame = Buffer.from("880203e8", "hex");
+  let received = Buffer.alloc(0);
+  for await (const chunk of client) {
+    received = Buffer.concat([received, chunk]);
+    if (received.subarray(-4).equals(closeFrame)) break;
+  }
+  const frame = (head: string, text: string) => Buffer.concat([Buffer.from(head, "hex"), Buffer.from(text)]);
+  const frames = [
+    frame("8103", "{a}"),
+    frame("8103", "{b}"),
+    frame("817f0000000000061a80", long + long),
+    frame("8104", "last"),
+  ];
+  assert.ok(received.subarray(received.indexOf("\r\n\r\n") + 4).equals(Buffer.concat([...frames, closeFrame])));
+});

@@ -27,6 +27,7 @@ import {
 import { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
 import { pieceBytes, requestStateBytes, sendStallMs } from "./limits.ts";
 import { serializePipelined } from "./pipelining.ts";
+import { explainRejections } from "./rejected-requests.ts";
 import { parseTarget } from "./request-target.ts";
 import { chooseTurnWeight } from "./turn-weight.ts";
 import { type Output, outputCopies, whileUnread } from "./unread-output.ts";
@@ -98,6 +99,7 @@ export function http1Server(
   };
   const server = new EndpointServer(options, websockets);
   acceptBareLineFeeds(server);
+  explainRejections(server);
   server.on(
     "request",
     serializePipelined((incoming, outgoing) => {

@@ -8,10 +8,11 @@ import { type WebSocket, WebSocketServer } from "ws";
 import type { Turns } from "../../platform/base/index.ts";
 import { type OnInternalError, reserveOnSocket } from "../http2/index.ts";
 import { browserFields } from "./browser-rules.ts";
-import { type HttpRequest, type HttpResponse, isCallError } from "./http-handler.ts";
+import { type HttpRequest, type HttpResponse, isCallError, isWhole } from "./http-handler.ts";
 import { pieceBytes, requestStateBytes, sendStallMs, websocketMessageBytesMax } from "./limits.ts";
 import { intermediaryField } from "./proxy-protocol.ts";
 import { type Output, whileUnread } from "./unread-output.ts";
+import { freeLine, newline, wholeLines } from "./whole-lines.ts";
 
 /** The header of a ping or pong from a client, with its mask. */
 const controlHeadBytes = 6;
@@ -145,28 +146,33 @@ function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers
   return forwarded;
 }
 
+/** Sends each line as one frame, because simple clients parse every frame as a message. See `wholeLines` for limits. */
 async function send(websocket: WebSocket, { body }: HttpResponse, output: Output): Promise<void> {
-  const pieces = typeof body === "string" || Buffer.isBuffer(body) ? [String(body)] : body;
-  let isMidLine = false;
-  for await (const piece of pieces) {
-    for (const part of String(piece).split(/(?<=\n)/)) {
-      const isEnd = part.endsWith("\n");
-      const sent = sendPart(websocket, isEnd ? part.slice(0, -1) : part, { fin: isEnd });
-      await whileUnread(sent, { ...output, bytes: websocket.bufferedAmount });
-      isMidLine = !isEnd;
-    }
+  for await (const line of wholeLines(endLastLine(body), output)) {
+    await whileUnread(sendLine(websocket, line), { ...output, bytes: websocket.bufferedAmount });
     if (websocket.readyState !== websocket.OPEN) return;
   }
-  if (isMidLine) await sendPart(websocket, "", { fin: true });
   websocket.close(1000);
 }
 
-/** Resolves when the text is written or the websocket is closed, at the latest after `sendStallMs`. */
-function sendPart(websocket: WebSocket, text: string, { fin }: { fin: boolean }): Promise<void> {
+async function* endLastLine(body: HttpResponse["body"]): AsyncGenerator<string, void> {
+  let isMidLine = false;
+  for await (const piece of isWhole(body) ? [body] : body) {
+    const text = String(piece);
+    if (text !== "") isMidLine = !text.endsWith("\n");
+    yield text;
+  }
+  if (isMidLine) yield "\n";
+}
+
+/** Resolves when the line is written or the websocket is closed, at the latest after `sendStallMs`. */
+function sendLine(websocket: WebSocket, line: Buffer): Promise<void> {
   return new Promise((resolve) => {
     const timeout = setTimeout(() => websocket.terminate(), sendStallMs).unref();
-    websocket.send(text, { binary: false, fin }, () => {
+    const fin = line.at(-1) === newline;
+    websocket.send(fin ? line.subarray(0, -1) : line, { binary: false, fin }, (error) => {
       clearTimeout(timeout);
+      if (!error) freeLine(line);
       resolve();
     });
   });

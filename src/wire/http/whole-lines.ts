@@ -2,7 +2,7 @@ import type { Writable } from "node:stream";
 import { freeBuffer, type Reservation } from "../../platform/base/index.ts";
 import { pieceBytes, wholeLineBytesMax } from "./limits.ts";
 
-const newline = 0x0a;
+export const newline = 0x0a;
 
 /**
  * Regroups the pieces of a JSON stream so that each is one line. Over HTTP/1.1 a piece becomes a chunk, and clients
@@ -40,12 +40,17 @@ export async function* wholeLines(
 }
 
 /**
- * Like `sink.write`, and frees a long line once it is written. The generators that it came from would keep it until the
- * next line, outside the memory budget, and an idle watch may not get another one for hours.
+ * Frees a long line that has been written. The generators that it came from would keep it until the next line, outside
+ * the memory budget, and an idle watch may not get another one for hours.
  */
+export function freeLine(line: Buffer): void {
+  if (line.length > pieceBytes) freeBuffer(line);
+}
+
+/** Like `sink.write`, followed by `freeLine`. */
 export function writeLine(sink: Writable, line: Buffer, onDone?: () => void): boolean {
   return sink.write(line, (error) => {
-    if (!error && line.length > pieceBytes) freeBuffer(line);
+    if (!error) freeLine(line);
     onDone?.();
   });
 }

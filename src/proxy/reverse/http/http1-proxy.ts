@@ -4,6 +4,7 @@ import { Holding, type Reservation } from "../../../platform/base/index.ts";
 import {
   acceptBareLineFeeds,
   allowHalfClose,
+  explainRejections,
   type HttpResponse,
   isWebsocket,
   onClientGone,
@@ -44,6 +45,7 @@ export class Http1Proxy extends Server {
     });
     this.#proxy = proxy;
     acceptBareLineFeeds(this);
+    explainRejections(this);
     this.on(
       "request",
       serializePipelined((incoming, outgoing) => {
