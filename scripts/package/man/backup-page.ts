@@ -21,7 +21,7 @@ export function backupPage(dated: PageDate): string {
     `${bold("systemctl enable --now etcd-backup.timer")}\n.br\n${bold("systemctl start etcd-backup")}\n`,
     section("Description"),
     paragraph(
-      "etcd-backup.service takes a snapshot of the cluster, restores it into a scratch directory, reads the result, and compares it with the snapshot. It also compares the snapshot's hash with the members': if a majority differs, another member is tried, and if none confirms it, the backup is marked as unverified. Only then does the snapshot get its final name, and old backups are removed. If anything fails, no backup is removed, the service fails, and the journal has the reason; etcd-backup-retry.timer then starts it again after 15 minutes. etcd-backup.timer starts it every day. The timer is not enabled by default.",
+      "etcd-backup.service takes a snapshot of the cluster, restores it into a scratch directory, reads the result, and compares it with the snapshot. It also compares the snapshot's hash with the members': if a majority differs, another member is tried, and if none confirms it, the backup is marked as unverified. Only then does the snapshot get its final name, and old backups are removed. If that fails, no backup is removed. If it or the copy fails, the service fails, and the journal has the reason; etcd-backup-retry.timer then starts it again after 15 minutes. Until a copy succeeds, only one backup a day counts towards the retention. etcd-backup.timer starts it every day. The timer is not enabled by default.",
     ),
     paragraph(
       "For etcd@NAME there are etcd-backup@NAME.service and etcd-backup@NAME.timer, with optional settings in /etc/etcd/NAME-backup.conf, and backups in /var/lib/etcd-backup/NAME.",

@@ -5,6 +5,8 @@
 //                                 a marker of that backup, with the reason: see `Marker`
 //   etcd-<time>-r<revision>.interim
 //                                 marks an interim backup, and stays with its changes if the snapshot is dropped
+//   etcd-<time>-r<revision>.<time>.diverged
+//                                 see `Backup.divergedAt`
 //   etcd-<time>-r<revision>.<first>.changes
 //                                 changes written after that backup, see change-file.ts
 //   .etcd-backup-lock             held during a backup
@@ -133,11 +135,14 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
         `${path} has ${humanBytes(free)} free, but ${what} need ${humanBytes(bytes)}; free up space or choose another --directory`,
       );
     },
-    accept: ({ name, marker, isInterim }, { takenAt, doubt = "" }) =>
+    accept: (backup, { takenAt, doubt = "" }) =>
       asOwner(async () => {
+        const { name, marker, isInterim } = backup;
         // An interrupted run may have left a marker with this name.
         await removeMarkers(path, name);
-        if (marker !== undefined) await replaceFile(join(path, markerName(name, marker)), doubt, { mode: 0o600 });
+        for (const file of listMarkers(backup)) {
+          await replaceFile(join(path, file), marker && file.endsWith(marker) ? doubt : "", { mode: 0o600 });
+        }
         if (isInterim) await replaceFile(join(path, interimName(name)), "", { mode: 0o600 });
         else await rm(join(path, interimName(name)), { force: true });
         await utimes(unverified, takenAt, takenAt);
@@ -179,6 +184,9 @@ async function removeSnapshot(directory: string, name: string): Promise<void> {
 
 async function removeMarkers(directory: string, name: string): Promise<void> {
   for (const marker of markers) await rm(join(directory, markerName(name, marker)), { force: true });
+  for (const file of await readdir(directory)) {
+    if (divergedForm.exec(file)?.[1] === backupStem(name)) await rm(join(directory, file), { force: true });
+  }
 }
 
 /** Returns the newest backup that is not stale, if there is one. Changes are recorded from that backup on. */
@@ -233,8 +241,13 @@ export interface Backup {
   readonly revision: number;
   /** Absent if the backup is verified. */
   readonly marker?: Marker | undefined;
-  /** Set if the recorder took it because users or permissions had changed. It does not count in the retention. */
+  /**
+   * Set if the recorder took it because users or permissions had changed, or if it repeats a backup that could not be
+   * copied. It does not count in the retention.
+   */
   readonly isInterim?: true;
+  /** Set if its history does not continue the backups before it: the time in the name of its first backup. */
+  readonly divergedAt?: string | undefined;
 }
 
 const interimSuffix = ".interim";
@@ -251,7 +264,17 @@ const markers = ["unverified", "stale"] as const;
  */
 type Marker = (typeof markers)[number];
 
-export function markerName(backupName: string, marker: Marker): string {
+const divergedForm = /^([^.]+)\.([\dT-]+Z)\.diverged$/;
+
+/** The files that must exist wherever the snapshot does, and before it. Their copies are empty. */
+export function listMarkers({ name, marker, divergedAt }: Backup): string[] {
+  return [
+    ...(marker === undefined ? [] : [markerName(name, marker)]),
+    ...(divergedAt === undefined ? [] : [`${backupStem(name)}.${divergedAt}.diverged`]),
+  ];
+}
+
+function markerName(backupName: string, marker: Marker): string {
   return `${backupStem(backupName)}.${marker}`;
 }
 
@@ -267,15 +290,26 @@ export function isInOrder({ marker }: Backup): boolean {
 /** The backups among these files, with their markers, the newest first. */
 export function parseBackups(names: Iterable<string>): Backup[] {
   const all = new Set(names);
+  const diverged = new Map<string, string>();
+  for (const name of all) {
+    const [, stem, time] = divergedForm.exec(name) ?? [];
+    if (stem !== undefined) diverged.set(stem, time!);
+  }
   return newestFirst([...all].flatMap((name) => parseBackupName(name) ?? [])).map((backup) => {
     const marker = markers.find((candidate) => all.has(markerName(backup.name, candidate)));
-    return { ...backup, ...(marker && { marker }), ...(all.has(interimName(backup.name)) && { isInterim: true }) };
+    const divergedAt = diverged.get(backupStem(backup.name));
+    return {
+      ...backup,
+      ...(marker && { marker }),
+      ...(divergedAt && { divergedAt }),
+      ...(all.has(interimName(backup.name)) && { isInterim: true }),
+    };
   });
 }
 
 /** Whether the file may be a snapshot of any tool. Dot files are locks, and a .part file is incomplete. */
 export function isSnapshotName(name: string): boolean {
-  return !/^\.|\.(part|unverified|stale|interim|cluster\.age|changes(\.partial|\.age)?)$/.test(name);
+  return !/^\.|\.(part|unverified|stale|interim|diverged|cluster\.age|changes(\.partial|\.age)?)$/.test(name);
 }
 
 const form = /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z-r(\d{1,16})\.db$/;

@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Account, actAs, pathExists } from "../../platform/host/index.ts";
-import { type Backup, markerName, parseBackups, parseStem, scratchName } from "./backup-directory.ts";
+import { type Backup, listMarkers, parseBackups, parseStem, scratchName } from "./backup-directory.ts";
 import { parseChangeFileName } from "./change-file.ts";
 import { findNextPiece, groupPieces, type Piece, parseOffset, reachesSize } from "./change-pieces.ts";
 import { formatClusterFile, type MachineFacts, nameClusterFile, selectClusterFiles } from "./cluster-file.ts";
@@ -87,6 +87,11 @@ export class Copier {
     return round.copied;
   }
 
+  /** Whether the store is known to have this backup. */
+  has(name: string): boolean {
+    return this.#there.has(name) || this.#there.has(name + encryptedSuffix);
+  }
+
   async #begin(backups: readonly Backup[]): Promise<Round> {
     const { copies, owner } = this.#options;
     const encryption = copies.recipients?.length ? await openEncryption(copies.recipients) : undefined;
@@ -138,12 +143,12 @@ export class Copier {
       .reverse();
   }
 
-  async #copyBackup(round: Round, { name, marker }: Backup): Promise<void> {
+  async #copyBackup(round: Round, backup: Backup): Promise<void> {
+    const { name } = backup;
     const { encryption, suffix } = round;
     const from = join(this.#options.directory, name);
-    // The marker is copied first, as an empty file, because the snapshot would count as verified without it.
-    if (marker !== undefined)
-      await this.#put(round, { name: markerName(name, marker), source: (to) => writeNew(to, "") });
+    for (const marker of listMarkers(backup))
+      await this.#put(round, { name: marker, source: (to) => writeNew(to, "") });
     await this.#put(round, {
       name: name + suffix,
       source: encryption ? (to) => encryption.encryptFile({ from, to }) : from,

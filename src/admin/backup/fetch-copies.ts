@@ -5,11 +5,12 @@ import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { errorMessage } from "../../platform/base/index.ts";
 import { type Account, actAs, hostDisk, makeNamesDurable, pathExists, replaceFile } from "../../platform/host/index.ts";
-import { type Backup, handOverBackups, markerName, parseBackups, prepareBackupDirectory } from "./backup-directory.ts";
+import { type Backup, handOverBackups, listMarkers, parseBackups, prepareBackupDirectory } from "./backup-directory.ts";
 import { backupStem, type ChangeFileName, parseChangeFileName } from "./change-file.ts";
 import { findChain, findFileOfPiece, groupPieces, type Piece, parseOffset } from "./change-pieces.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
 import { type Decryption, encryptedSuffix, withoutEncryptedSuffix } from "./encryption.ts";
+import { findBases, findEnd, findRivals, showsRivals, splitAtRecentRestore, splitHistories } from "./histories.ts";
 import { downloadsMax } from "./limits.ts";
 import { listCopies, toStem } from "./list-copies.ts";
 import { type ChosenPoint, choosePoint, findBase, type RestoreTarget } from "./recorded.ts";
@@ -47,10 +48,14 @@ export async function listForRestore(
   target: RestoreTarget,
   { store, directory }: Pick<FetchOptions, "store" | "directory">,
 ): Promise<Copy[]> {
-  const isEnough = (names: readonly string[]): boolean =>
-    target.kind === "time"
-      ? coversTime(listFiles(names), target.atMs)
-      : findBase(parseBackups(listFiles(names)), target) !== undefined;
+  const isEnough = (names: readonly string[]): boolean => {
+    const files = listFiles(names);
+    const backups = parseBackups(files);
+    const base = findBase(backups, target);
+    if (base === undefined || !showsRivals(backups, base)) return false;
+    if (target.kind === "revision") return splitHistories(backups).at(-1)!.at(-1)!.revision <= target.revision;
+    return target.kind === "latest" || coversTime(files, target.atMs);
+  };
   const copies = await listCopies(store, { isEnough });
   const needed = await selectChangeFiles(listFiles(copies.map(({ name }) => name)), { target, directory });
   const stems = new Set(needed.map(({ backup }) => backup));
@@ -105,20 +110,30 @@ async function selectChangeFiles(
 }
 
 function selectNeeded(names: readonly string[], target: RestoreTarget): (file: ChangeFileName) => boolean {
-  if (target.kind === "time") {
-    const stems = selectTimeWindow(names, target.atMs);
-    return ({ backup }) => stems.has(backup);
-  }
-  const base = findBase(parseBackups(names), target);
-  return ({ backup }) => base !== undefined && backup >= backupStem(base.name);
+  const backups = parseBackups(names);
+  const stems = target.kind === "time" ? selectTimeWindow(names, target.atMs) : new Set();
+  const spans = listBases(backups, target).map((base) => ({ from: backupStem(base.name), to: findEnd(backups, base) }));
+  return ({ backup }) =>
+    stems.has(backup) || spans.some(({ from, to }) => backup >= from && (to === undefined || backup < to));
 }
 
-async function fetchBackup({ name, marker }: Backup, fetch: Fetch): Promise<void> {
+/** The backups whose changes are read. Those of rivals show how far each history goes. */
+function listBases(backups: readonly Backup[], target: RestoreTarget): Backup[] {
+  if (target.kind === "revision") return findBases(backups, target.revision);
+  if (target.kind === "latest") {
+    return [...findRivals(backups), ...(splitAtRecentRestore(backups) ?? [])].map((history) => history[0]!);
+  }
+  const rivals = findRivals(backups.filter(({ takenAtMs }) => takenAtMs <= target.atMs));
+  return rivals.length > 1 ? rivals.map((history) => history[0]!) : [];
+}
+
+async function fetchBackup(backup: Backup, fetch: Fetch): Promise<void> {
   const { directory, owner } = fetch;
-  if (await pathExists(join(directory, name))) return;
-  if (marker !== undefined)
-    await actAs(owner, () => replaceFile(join(directory, markerName(name, marker)), "", { mode: 0o600 }));
-  await fetchWhole(name, fetch);
+  if (await pathExists(join(directory, backup.name))) return;
+  for (const marker of listMarkers(backup)) {
+    await actAs(owner, () => replaceFile(join(directory, marker), "", { mode: 0o600 }));
+  }
+  await fetchWhole(backup.name, fetch);
 }
 
 async function fetchWhole(name: string, fetch: Fetch): Promise<void> {

@@ -19,7 +19,7 @@ import { RecorderStatus } from "./recorder-status.ts";
 import { findResumePosition } from "./resume-position.ts";
 import { type SelectedSource, SourceSelector } from "./source-selector.ts";
 import { readClusterState, recallCluster, recorderLockName } from "./state-files.ts";
-import { GapError, WatchSession } from "./watch-session.ts";
+import { ForkError, GapError, WatchSession } from "./watch-session.ts";
 
 const stagedName = ".etcd-backup-changes-copy";
 
@@ -119,7 +119,7 @@ class Recorder {
         const isRepeated = this.#isAfterGap;
         this.#isAfterGap = true;
         this.#sources.reset();
-        const waitMsMax = await this.#backUp({ isNewHistory: true });
+        const waitMsMax = await this.#backUp({ isNewHistory: true, isFork: error instanceof ForkError });
         // Back off if gaps repeat, because backups in a tight loop would soon cause all older ones to be pruned.
         return isRepeated ? backupRetryMsMax : waitMsMax;
       }
@@ -129,11 +129,11 @@ class Recorder {
   }
 
   /** @returns the longest pause before the next attempt */
-  async #backUp({ isNewHistory }: { readonly isNewHistory: boolean }): Promise<number> {
+  async #backUp(kind: Pick<BackupOptions, "isNewHistory" | "isFork">): Promise<number> {
     const { signal } = this.#options;
     try {
       await this.#interim.waitUntilIdle();
-      await this.#save({ isNewHistory });
+      await this.#save(kind);
       return 0;
     } catch (error) {
       if (!signal.aborted) await this.#fail("backup failed", error);
@@ -141,7 +141,7 @@ class Recorder {
     }
   }
 
-  async #save(kind: Pick<BackupOptions, "isNewHistory" | "isInterim">): Promise<void> {
+  async #save(kind: Pick<BackupOptions, "isNewHistory" | "isFork" | "isInterim">): Promise<void> {
     // The backup is copied in the background, so that an unreachable bucket does not delay the recording.
     const options = { ...this.#options, ...kind, skipsCopy: true };
     await this.#status.update({ isBackingUp: true });

@@ -32,13 +32,18 @@ export const clockErrorMsMax = 60_000;
 /** The maximum number of snapshots to take from one member while compactions prevent comparing the hashes. */
 export const snapshotAttemptsMax = 3;
 
+/** The longest time between two backups of the daily timer. */
+export const dailyPauseMsMax = 25 * 60 * 60 * 1_000;
+/** The search for another history looks back over that time, but no further than this many backups. */
+export const lookBackBackupsMax = 8;
+
 // Limits of remote copies.
 
 /** Larger files are uploaded in parts of this size, each retried separately. S3 allows 10,000 parts. */
 export const partBytes = 16 << 20;
 export const attemptsMax = 5;
 export const copyRetryMs = { first: 500, most: 10_000 } as const;
-/** If the uncopied backup is older than this, a retry makes a new backup, since the daily one may have failed. */
+/** While copies fail, a backup counts as the next daily one once the last of those is older than this. */
 export const copyRetryAgeMsMax = 23 * 60 * 60 * 1_000;
 /** Idle timeout of a connection. */
 export const idleMsMax = 60_000;

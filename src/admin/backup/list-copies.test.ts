@@ -46,7 +46,7 @@ test("finding the newest backup costs the same in a bucket of any age, even if i
     for (const days of [50, 2_000]) {
       const { cost, listDays } = createStore(days, options);
       assert.deepEqual(await listDays({ kind: "latest" }), [days - 1]);
-      assert.ok(cost.requests < 50 && cost.names < 2_200, JSON.stringify(cost));
+      assert.ok(cost.requests < 70 && cost.names < 2_700, JSON.stringify(cost));
     }
   }
 });

@@ -20,18 +20,27 @@ import {
   newestBackup,
   newestFirst,
   openBackupDirectory,
+  parseBackups,
   parseStem,
 } from "./backup-directory.ts";
+import { backupStem } from "./change-file.ts";
+import { groupPieces } from "./change-pieces.ts";
+import type { Copier } from "./copier.ts";
 import { downloadSnapshot } from "./download-snapshot.ts";
+import { withoutEncryptedSuffix } from "./encryption.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
+import { findDivergence } from "./histories.ts";
 import { clockErrorMsMax, copyRetryAgeMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
 import { listCopies, toStem } from "./list-copies.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
+import { listChangeFiles } from "./recorded.ts";
 import { isReachedByChanges } from "./resume-position.ts";
 import { type Pruning, planPruning, selectSurplusInterim } from "./retention.ts";
 import type { BackupSettings } from "./settings.ts";
 import {
+  type CopyFailure,
+  describeUncopied,
   readCopyFailure,
   readRecorderState,
   recallCluster,
@@ -52,13 +61,15 @@ export interface BackupOptions {
   readonly signal: AbortSignal;
   /** Set if the cluster's history is known not to continue the recorded changes. */
   readonly isNewHistory?: boolean;
+  /** Set if the cluster has other data than what was recorded at the same revision. */
+  readonly isFork?: boolean;
   /** See `Backup`. The first backup of a history is always a regular one. */
   readonly isInterim?: boolean;
   /** Set if the caller copies the backup. */
   readonly skipsCopy?: boolean;
 }
 
-/** @throws {AdminError} in which case all earlier backups still exist */
+/** @throws {AdminError} in which case all earlier backups still exist, unless only the copy has failed */
 export function createBackup(options: BackupOptions): Promise<BackupResult> {
   return saveAfterRecorder(options).catch(rethrowAsFailedBackup);
 }
@@ -93,16 +104,18 @@ export async function saveBackup(options: BackupOptions): Promise<BackupResult> 
     const target = await options.findTarget();
     const made = await makeBackup(directory, { ...options, target });
     if (!settings.isContinuous) await forgetRecorder(directory, settings);
-    if (options.skipsCopy) return made;
-    const copied = await copyBackups(directory, { ...options, target, saved: made.backup });
-    return { ...made, copied };
+    const copying = options.skipsCopy ? [] : copyBackups(directory, { ...options, target, saved: made.backup });
+    // Old backups get a last chance to be copied. They are then removed in any case, or an outage would fill the disk.
+    await Promise.allSettled([copying]);
+    if (options.signal.aborted) await copying;
+    const pruning = await prune(directory, made.backup, settings);
+    return { ...made, pruning, copied: await copying };
   };
   return withMetrics(work, { ...options, directory, begunMs });
 }
 
 /**
- * Repeats only the copy if a recent backup was saved but not copied. If every retry made a new backup, the older
- * backups would be pruned within hours, before they were ever copied.
+ * Repeats only the copy if a recent backup was saved but not copied. This saves the work of an interim backup.
  * @returns whether the copy was repeated
  * @throws {AdminError}
  */
@@ -126,17 +139,27 @@ export async function retryCopy(options: BackupOptions): Promise<boolean> {
 
 /** Copies the backups to the copy store, and records the outcome for `etcdctl doctor` and the metrics. */
 async function copyBackups(
-  { path, owner, staged }: BackupDirectory,
-  { settings: { copies }, target, signal, saved }: Attempt & { readonly saved: Backup },
+  { path, owner, staged, list }: BackupDirectory,
+  { settings: { copies }, target, signal, saved, reporter }: Attempt & { readonly saved: Backup },
 ): Promise<string[]> {
-  let failure: string | undefined;
+  const { uncopied = [] } = (await readCopyFailure(path)) ?? {};
+  let failure: CopyFailure | undefined;
+  let copier: Copier | undefined;
   try {
     if (copies === undefined) return [];
-    const { Copier } = await import("./copier.ts");
-    return await unlessAborted(new Copier({ copies, directory: path, owner, staged }).copy(target), signal);
+    copier = new (await import("./copier.ts")).Copier({ copies, directory: path, owner, staged });
+    const copied = await unlessAborted(copier.copy(target), signal);
+    const kept = await list();
+    const missed = describeUncopied(
+      uncopied.filter((name) => !kept.some((backup) => backup.name === name) && !copier!.has(name)),
+      kept,
+    );
+    if (missed !== undefined) reporter.warn(`warning: ${missed}`);
+    return copied;
   } catch (error) {
-    failure = errorMessage(error);
-    throw new Error(`${saved.name} is saved, but not copied: ${failure}`, { cause: error });
+    const names = new Set(saved.isInterim ? uncopied : [...uncopied, saved.name]);
+    failure = { reason: errorMessage(error), uncopied: [...names].filter((name) => !copier?.has(name)) };
+    throw new Error(`${saved.name} is saved, but not copied: ${failure.reason}`, { cause: error });
   } finally {
     await actAs(owner, () => writeCopyFailure(path, failure));
   }
@@ -202,13 +225,24 @@ export interface BackupResult {
 }
 
 /**
- * Saves, verifies and names the snapshot, and only then removes old ones.
- * @throws {Error} in which case all earlier backups still exist
+ * Saves, verifies and names the snapshot.
+ * @throws {Error}
  */
-async function makeBackup(directory: BackupDirectory, options: Attempt): Promise<BackupResult> {
+async function makeBackup(
+  directory: BackupDirectory,
+  options: Attempt,
+): Promise<Omit<BackupResult, "pruning" | "copied">> {
   const { settings, clock, reporter, target } = options;
   const earlier = await directory.list();
-  const [last] = newestFirst([...earlier, ...(await listCopiedBackups(directory, options))]);
+  const copied = await listCopiedBackups(directory, { ...options, earlier });
+  const [last] = newestFirst([...earlier, ...copied.stems]);
+  const known = newestFirst([...earlier, ...copied.backups]);
+  const recorder = await readRecorderState(directory.path);
+  const recorded = Math.max(
+    copied.recorded,
+    recorder?.backup === known.find(isInOrder)?.name ? (recorder?.revision ?? 0) : 0,
+  );
+  const isInterim = options.isInterim || (await isRepetition(directory, { ...options, earlier }));
   const takenAt = clock.date();
   const { source, sizeBytes, restored, comparison } = await downloadSnapshot(directory, options);
   const { revision } = restored.store;
@@ -216,12 +250,18 @@ async function makeBackup(directory: BackupDirectory, options: Attempt): Promise
   const state = await recallCluster(directory.path);
   const isBreak = options.isNewHistory === true || describeBreak(state?.view, source.view) !== undefined;
   const isStale = source.failure !== undefined && previous !== undefined && !isBreak;
-  const isNewHistory = isBreak || revision < (previous?.revision ?? 0);
+  const entry = createBackupEntry(chooseTime(takenAt, { last, reporter }), revision);
+  const [before, now] = [state?.view?.clusterId, source.view?.clusterId];
+  const isOtherCluster = options.isFork || (before !== undefined && now !== undefined && before !== now);
+  const divergedAt = isStale ? undefined : findDivergence(entry, { earlier: known, recorded, isOtherCluster });
+  const hasDiverged = divergedAt !== undefined && divergedAt !== previous?.divergedAt;
+  const isNewHistory = isBreak || hasDiverged || revision < (previous?.revision ?? 0);
   const doubt = comparison.kind === "verified" ? undefined : comparison.reason;
   const backup: Backup = {
-    ...createBackupEntry(chooseTime(takenAt, { last, reporter }), revision),
+    ...entry,
+    ...(divergedAt && { divergedAt }),
     ...(doubt === undefined ? {} : { marker: isStale ? "stale" : "unverified" }),
-    ...(options.isInterim && (isStale || !isNewHistory) && { isInterim: true }),
+    ...(isInterim && (isStale || !isNewHistory) && { isInterim: true }),
   };
   if (!isStale) {
     // The state is written first, so that the recorder never mistakes the new backup for part of the old history.
@@ -237,22 +277,38 @@ async function makeBackup(directory: BackupDirectory, options: Attempt): Promise
   }
   await directory.accept(backup, { takenAt, doubt });
   if (doubt !== undefined) reporter.warn(`warning: ${backup.name} is kept, but not verified: ${doubt}`);
+  return { backup, endpoint: source.endpoint, sizeBytes, restored, doubt };
+}
+
+/** Whether the run repeats one whose copy has failed. Before version 252, systemd does not say that it is a retry. */
+async function isRepetition(
+  { path }: BackupDirectory,
+  { earlier, clock, settings, skipsCopy }: Attempt & { readonly earlier: readonly Backup[] },
+): Promise<boolean> {
+  const regular = earlier.find(({ isInterim }) => !isInterim);
+  if (skipsCopy || !settings.copies || regular === undefined || !(await readCopyFailure(path))) return false;
+  return Math.abs(clock.date().getTime() - (await describeBackup(path, regular)).takenAtMs) <= copyRetryAgeMsMax;
+}
+
+async function prune(directory: BackupDirectory, backup: Backup, settings: BackupSettings): Promise<Pruning> {
   const dated = await Promise.all((await directory.list()).map((kept) => describeBackup(directory.path, kept)));
   const others = dated.filter(({ name }) => name !== backup.name);
-  const pruning = planPruning({ ...backup, takenAtMs: takenAt.getTime() }, others, settings.retention);
+  const pruning = planPruning(await describeBackup(directory.path, backup), others, settings.retention);
   if (pruning.kind === "remove") {
     for (const old of pruning.surplus) await removeOldBackup(directory, old, backup);
   }
   if (backup.isInterim) await limitInterimBackups(directory);
-  return { backup, endpoint: source.endpoint, sizeBytes, restored, doubt, pruning, copied: [] };
+  return pruning;
 }
 
-/** Every revision stays restorable: a snapshot that follows a gap in the recording becomes a regular backup. */
+/** Every recorded revision stays restorable: a snapshot whose changes follow a gap becomes a regular backup. */
 async function limitInterimBackups(directory: BackupDirectory): Promise<void> {
   const backups = await directory.list();
+  const files = await listChangeFiles(directory.path);
   for (const backup of selectSurplusInterim(backups)) {
     const hasBase = backups.some((base) => isInOrder(base) && base.name < backup.name);
     if (hasBase && (await isReachedByChanges(directory.path, backup))) await directory.dropSnapshot(backup);
+    else if (hasBase && !files.some((file) => file.backup === backupStem(backup.name))) await directory.remove(backup);
     else await directory.promote(backup);
   }
 }
@@ -261,21 +317,44 @@ interface Attempt extends BackupOptions {
   readonly target: BackupTarget;
 }
 
+interface CopiedBackups {
+  /** The backups that any copy is named after. */
+  readonly stems: readonly Backup[];
+  readonly backups: readonly Backup[];
+  /** The last revision in the copied changes of the newest backup, if another machine has made it; otherwise 0. */
+  readonly recorded: number;
+}
+
 /**
  * Lists the newest backups in the copy store, which may come from a machine with another clock. Errors are ignored:
  * an unreachable bucket must not prevent the backup, and the later attempt to copy reports it.
  */
 async function listCopiedBackups(
   { owner }: BackupDirectory,
-  { settings: { copies }, signal }: Attempt,
-): Promise<Backup[]> {
-  if (copies === undefined) return [];
+  { settings: { copies }, signal, earlier }: Attempt & { readonly earlier: readonly Backup[] },
+): Promise<CopiedBackups> {
+  const none: CopiedBackups = { stems: [], backups: [], recorded: 0 };
+  if (copies === undefined) return none;
   const { openCopyStore } = await import("./copies.ts");
-  const listing = openCopyStore(copies, owner)
-    .then((store) => listCopies(store, { isEnough: (names) => names.length > 0 }))
-    .catch(() => []);
-  const found = await unlessAborted(Promise.race([listing, pause(namingWaitMsMax, [], { ref: false })]), signal);
-  return [...new Set(found.map(({ name }) => toStem(name)))].flatMap((stem) => parseStem(stem) ?? []);
+  const parse = (names: readonly string[]): Backup[] => parseBackups(names.map(withoutEncryptedSuffix));
+  const list = async (): Promise<CopiedBackups> => {
+    const store = await openCopyStore(copies, owner);
+    const names = (await listCopies(store, { isEnough: (found) => parse(found).some(isInOrder) })).map(
+      ({ name }) => name,
+    );
+    const stems = [...new Set(names.map(toStem))].flatMap((stem) => parseStem(stem) ?? []);
+    const backups = parse(names);
+    const newest = backups.find(isInOrder);
+    if (newest === undefined || earlier.some(({ name }) => name >= newest.name)) return { stems, backups, recorded: 0 };
+    const stem = backupStem(newest.name);
+    const ofNewest = (await listCopies(store, { stems: new Set([stem]) })).flatMap(({ name }) =>
+      toStem(name) === stem ? name : [],
+    );
+    const pieces = [...groupPieces(ofNewest).values()].flat();
+    return { stems, backups, recorded: pieces.reduce((last, { revision }) => Math.max(last, revision), 0) };
+  };
+  const late = pause(namingWaitMsMax, none, { ref: false });
+  return unlessAborted(Promise.race([list().catch(() => none), late]), signal);
 }
 
 /** The time in the name is a logical clock: it is after that of every known backup. */

@@ -205,6 +205,36 @@ test("a time before a recovery leads to the earlier lineage, although the later 
   await assert.rejects(at(6), /restored or recovered between/);
 });
 
+test("after a cluster has started empty, only a revision or an earlier time chooses a history", async (t) => {
+  const old = { atSeconds: 0, after: 3, frames: [changes(seconds(2), [4]), changes(seconds(4), [5])] };
+  const empty = { atSeconds: 10, after: 1, frames: [changes(seconds(12), [2]), changes(seconds(14), [3])] };
+  const directory = await directoryWith(t, old, empty);
+  const both = /different histories.*\n.*revisions 1 to 3: --revision 3\n.*revisions 3 to 5: --revision 5$/;
+  await assert.rejects(revisionOf(directory, { kind: "latest" }), both);
+  await assert.rejects(revisionOf(directory, { kind: "time", atMs: seconds(13) }), both);
+  assert.deepEqual(await revisionOf(directory, { kind: "time", atMs: seconds(3) }), [3, 4]);
+  assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 5 }), [3, 5]);
+  assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 3 }), [1, 3]);
+
+  const overtaking = { atSeconds: 20, after: 3, frames: [changes(seconds(22), [4, 5, 6, 7])] };
+  const overtaken = await directoryWith(t, old, empty, overtaking);
+  await assert.rejects(revisionOf(overtaken, { kind: "latest" }), /1 to 7: --revision 7\n.*3 to 5: the file .*-r3.db/);
+
+  const restored = await directoryWith(t, old, empty, { atSeconds: 20, after: 1e9, frames: [] });
+  assert.deepEqual(await revisionOf(restored, { kind: "latest" }), [1e9, 1e9]);
+  assert.deepEqual(await revisionOf(restored, { kind: "revision", revision: 5 }), [3, 5]);
+});
+
+test("a restored cluster is a rival only if the original one was still recorded after it", async (t) => {
+  const restored = { atSeconds: 100, after: 1e9, clusterId: 2n, frames: [] };
+  const latest = async (lastSeconds: number) => {
+    const original = { atSeconds: 0, after: 3, frames: [changes(seconds(lastSeconds), [4])] };
+    return revisionOf(await directoryWith(t, original, restored), { kind: "latest" });
+  };
+  assert.deepEqual(await latest(90), [1e9, 1e9]);
+  await assert.rejects(latest(500), /--revision 1000000000\n.*--revision 4$/);
+});
+
 test("the backup of a member without a quorum is the latest only if its revision is the highest", async (t) => {
   const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames: [changes(seconds(2), [11, 12])] });
   const addStale = async (atSeconds: number, revision: number): Promise<[number, number]> => {

@@ -13,6 +13,8 @@ import {
   readFrames,
   readOpenFrames,
 } from "./change-file.ts";
+import { findBases, findEnd, findRivals, type History, splitAtRecentRestore, splitHistories } from "./histories.ts";
+import { clockErrorMsMax } from "./limits.ts";
 import { findRevisionAt, formatGap, formatTime, selectTimeWindow } from "./revision-at-time.ts";
 import { readClusterState } from "./state-files.ts";
 
@@ -47,17 +49,24 @@ export function selectPreviousFiles(
   return isContinued ? files.filter((file) => file.backup === previous) : [];
 }
 
+interface Base extends Backup {
+  /** The change files from this stem on are of another history. */
+  readonly end?: string | undefined;
+}
+
 /**
  * The paths of the change files of this backup and of later ones, in order. Until the recorder notices a backup, the
  * changes after it go to the files of the previous one.
  */
-async function listFilesAfter(directory: string, backup: Backup): Promise<string[]> {
+async function listFilesAfter(directory: string, backup: Base): Promise<string[]> {
   const files = await listChangeFiles(directory);
   const later = files.filter((file) => file.backup >= backupStem(backup.name));
   const state = later.length === 0 ? await readClusterState(directory) : undefined;
   const isLatest = state?.backup === backup.name;
   const found = isLatest ? selectPreviousFiles(files, { backup, historySinceMs: state.historySinceMs }) : later;
-  return found.map(({ name }) => join(directory, name));
+  return found
+    .filter((file) => backup.end === undefined || file.backup < backup.end)
+    .map(({ name }) => join(directory, name));
 }
 
 /**
@@ -149,9 +158,11 @@ export async function choosePoint(
     throw new Error(`cannot read the backups: ${error.message}`, { cause: error });
   });
   const names = [...local, ...elsewhere];
-  const backups = parseBackups(names);
+  const backups = parseBackups(names).map((backup, _, all): Base => ({ ...backup, end: findEnd(all, backup) }));
   if (backups.length === 0) throw new Error(`${directory} has no backup`);
-  if (target.kind === "time") return atTime(directory, names, target.atMs);
+  if (target.kind === "time") return atTime(directory, { names, backups }, target.atMs);
+  if (target.kind === "latest")
+    await rejectRivals(directory, (await findRehearsal(directory, backups)) ?? findRivals(backups), backups);
   const base = findBase(backups, target);
   // A stale backup is used only for a revision that the base backup and its recorded changes do not reach.
   const stale = backups
@@ -167,27 +178,84 @@ export async function choosePoint(
   return fallback !== undefined && fallback.revision > reached.revision ? fallback : chosen(directory, base, reached);
 }
 
+/** The backups are of several histories, and the target does not say which one is meant. */
+export class SeveralHistoriesError extends Error {
+  override readonly name = "SeveralHistoriesError";
+}
+
+/** Returns both histories if a cluster was still recorded after the first backup of its restored copy. */
+async function findRehearsal(directory: string, backups: readonly Base[]): Promise<readonly History[] | undefined> {
+  const split = splitAtRecentRestore(backups);
+  if (split === undefined) return undefined;
+  const [restored, original] = split;
+  const { atMs = 0 } = await findLastReachable(directory, original[0]!);
+  return atMs > restored.at(-1)!.takenAtMs + clockErrorMsMax ? split : undefined;
+}
+
+/** @throws {SeveralHistoriesError} */
+async function rejectRivals(directory: string, rivals: readonly History[], backups: readonly Base[]): Promise<void> {
+  if (rivals.length < 2) return;
+  const lines = ["the backups are of different histories, as when a cluster has started empty; choose one:"];
+  for (const history of rivals) {
+    const [first, last] = [history.at(-1)!, history[0]!];
+    const { revision, atMs = last.takenAtMs } = await findLastReachable(directory, last);
+    const found = await atRevision(directory, backups, revision).catch(() => undefined);
+    const choice =
+      found !== undefined && history.includes(found.backup)
+        ? `--revision ${revision}`
+        : `the file ${last.name}, or an earlier --at, as a later history has the same revision`;
+    const times = `${formatTime(first.takenAtMs)} to ${formatTime(atMs)}`;
+    lines.push(`  ${times}, revisions ${first.revision} to ${revision}: ${choice}`);
+  }
+  throw new SeveralHistoriesError(lines.join("\n"));
+}
+
+/** Like `findLastRecorded`, but a gap or an unreadable file ends the recording. */
+async function findLastReachable(directory: string, backup: Backup): Promise<Reached> {
+  let reached: Reached = { revision: backup.revision, atMs: undefined };
+  await findLastRecorded(directory, backup, (next) => {
+    reached = next;
+  }).catch(() => undefined);
+  return reached;
+}
+
 interface Reached {
   readonly revision: number;
   readonly atMs: number | undefined;
 }
 
-async function findLastRecorded(directory: string, backup: Backup): Promise<Reached> {
+async function findLastRecorded(
+  directory: string,
+  backup: Backup,
+  onReached?: (reached: Reached) => void,
+): Promise<Reached> {
   let reached: Reached = { revision: backup.revision, atMs: undefined };
   for await (const { revisions, atMs } of progressAfter(directory, backup)) {
     reached = { revision: revisions.at(-1)?.revision ?? reached.revision, atMs };
+    onReached?.(reached);
   }
   return reached;
 }
 
+/** Uses the newest history that has the revision. */
 async function atRevision(directory: string, backups: readonly Backup[], revision: number): Promise<ChosenPoint> {
-  const backup = findBase(backups, { kind: "revision", revision });
-  if (backup === undefined) {
+  const [newest, ...others] = findBases(backups, revision);
+  if (newest === undefined) {
     const oldest = backups.at(-1)!;
     throw new Error(
       `revision ${revision} is before the oldest backup, of ${formatTime(oldest.takenAtMs)} at revision ${oldest.revision}`,
     );
   }
+  return replayTo(directory, newest, revision).catch(async (error: unknown) => {
+    for (const base of others) {
+      const found = await replayTo(directory, base, revision).catch(() => undefined);
+      if (found !== undefined) return found;
+    }
+    throw error;
+  });
+}
+
+async function replayTo(directory: string, backup: Backup, revision: number): Promise<ChosenPoint> {
   if (backup.revision === revision) return chosen(directory, backup, { revision, atMs: undefined });
   let last = backup.revision;
   for await (const { revisions, atMs, isLate } of progressAfter(directory, backup)) {
@@ -200,8 +268,13 @@ async function atRevision(directory: string, backups: readonly Backup[], revisio
   );
 }
 
-async function atTime(directory: string, names: readonly string[], atMs: number): Promise<ChosenPoint> {
-  const [backups, stems] = [parseBackups(names), selectTimeWindow(names, atMs)];
+async function atTime(
+  directory: string,
+  { names, backups }: { readonly names: readonly string[]; readonly backups: readonly Base[] },
+  atMs: number,
+): Promise<ChosenPoint> {
+  await rejectRivals(directory, findRivals(backups.filter(({ takenAtMs }) => takenAtMs <= atMs)), backups);
+  const stems = selectTimeWindow(names, atMs);
   const files = (await listChangeFiles(directory)).filter(({ backup }) => stems.has(backup));
   const found = await findRevisionAt(atMs, { directory, files });
   const oldestMs = backups.at(-1)!.takenAtMs;
@@ -215,7 +288,10 @@ async function atTime(directory: string, names: readonly string[], atMs: number)
   const isContinued =
     newest.takenAtMs <= atMs && (await listFilesAfter(directory, newest)).includes(join(directory, file.name));
   const candidates = backups.filter(({ name }) => isContinued || backupStem(name) <= file.backup);
-  return { ...(await atRevision(directory, candidates, revision)), atMs: found.step.atMs };
+  return {
+    ...(await atRevision(directory, splitHistories(candidates)[0] ?? candidates, revision)),
+    atMs: found.step.atMs,
+  };
 }
 
 function chosen(directory: string, backup: Backup, { revision, atMs }: Reached): ChosenPoint {

@@ -80,15 +80,35 @@ export function writeRecorderState(directory: string, state: RecorderState): Pro
   return replaceFile(join(directory, recorderStateName), JSON.stringify(state), { mode: 0o600 });
 }
 
-export async function readCopyFailure(directory: string): Promise<string | undefined> {
-  return (await readJson<{ readonly reason: string }>(join(directory, copyFailureName)))?.reason;
+export interface CopyFailure {
+  readonly reason: string;
+  /** The regular backups that have no copy, oldest first, including those that the retention has removed. */
+  readonly uncopied?: readonly string[];
 }
 
-export function writeCopyFailure(directory: string, reason: string | undefined): Promise<void> {
+export function readCopyFailure(directory: string): Promise<CopyFailure | undefined> {
+  return readJson<CopyFailure>(join(directory, copyFailureName));
+}
+
+export function writeCopyFailure(directory: string, failure: CopyFailure | undefined): Promise<void> {
   const path = join(directory, copyFailureName);
-  return reason === undefined
+  return failure === undefined
     ? rm(path, { force: true })
-    : replaceFile(path, JSON.stringify({ reason }), { mode: 0o600 });
+    : replaceFile(path, JSON.stringify(failure), { mode: 0o600 });
+}
+
+/** Says which backups were never copied; undefined if none. */
+export function describeUncopied(
+  uncopied: readonly string[],
+  kept: readonly { readonly name: string }[],
+): string | undefined {
+  if (uncopied.length === 0) return undefined;
+  const names =
+    uncopied.length > 2
+      ? `${uncopied.length} backups from ${uncopied[0]} to ${uncopied.at(-1)}`
+      : uncopied.join(" and ");
+  const removed = uncopied.filter((name) => !kept.some((backup) => backup.name === name)).length;
+  return `never copied: ${names}${removed === 0 ? "" : `, of which the retention has removed ${removed}`}`;
 }
 
 /** The state of the last backup, with the members that the recorder has seen since. */

@@ -25,6 +25,9 @@ export class GapError extends Error {
   override readonly name = "GapError";
 }
 
+/** The cluster has other data than what was recorded at the same revision. */
+export class ForkError extends GapError {}
+
 interface SessionOptions {
   readonly client: Client;
   readonly directory: string;
@@ -139,7 +142,7 @@ export class WatchSession {
     // A compaction at that revision may have removed some of its events.
     const recorded = new Set(lastEvents.map(formatEvent));
     if (recorded.size > 0 && !repeated.every((event) => recorded.has(formatEvent(event)))) {
-      throw new GapError(`the cluster's revision ${last} is not the one that was recorded`);
+      throw new ForkError(`the cluster's revision ${last} is not the one that was recorded`);
     }
     return events.slice(repeated.length);
   }

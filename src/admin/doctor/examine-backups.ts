@@ -4,10 +4,10 @@ import type { Stats } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorMessage, type Finding } from "../../platform/base/index.ts";
-import { describeBackup, isSnapshotName, parseBackups, readDoubt } from "../backup/backup-directory.ts";
+import { describeBackup, isSnapshotName, listBackups, parseBackups, readDoubt } from "../backup/backup-directory.ts";
 import { clockErrorMsMax } from "../backup/limits.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
-import { readCopyFailure } from "../backup/state-files.ts";
+import { describeUncopied, readCopyFailure } from "../backup/state-files.ts";
 import { finding } from "./catalog.ts";
 
 const hourMs = 3_600 * 1_000;
@@ -57,8 +57,11 @@ async function examinePath(place: string, now: Date): Promise<Finding[]> {
   if (ageHours > ageHoursMax) findings.push(finding("backup-stale", about, { path, ageHours, unit }));
   if (doubt !== undefined) findings.push(finding("backup-unverified", about, { path, reason: doubt, unit }));
   if (findings.length === 0) findings.push(finding("backup-recent", about, { path, ageHours }));
-  const reason = await readCopyFailure(place);
-  return reason === undefined ? findings : [...findings, finding("backup-copy-failed", about, { reason, unit })];
+  const failure = await readCopyFailure(place);
+  if (failure === undefined) return findings;
+  const uncopied = describeUncopied(failure.uncopied ?? [], await listBackups(place));
+  const reason = uncopied === undefined ? failure.reason : `${failure.reason}; ${uncopied}`;
+  return [...findings, finding("backup-copy-failed", about, { reason, unit })];
 }
 
 /** @throws the system's error, if access is denied */

@@ -12,7 +12,7 @@ import { describeBackup, isVerified, prepareBackupDirectory } from "../backup/ba
 import { type CopySettings, openCopyStore } from "../backup/copies.ts";
 import { openDecryption } from "../backup/encryption.ts";
 import { fetchForRestore, listForRestore } from "../backup/fetch-copies.ts";
-import { type ChosenPoint, choosePoint, type RestoreTarget } from "../backup/recorded.ts";
+import { type ChosenPoint, choosePoint, type RestoreTarget, SeveralHistoriesError } from "../backup/recorded.ts";
 import {
   backupDirectoryDefault,
   backupVariable,
@@ -116,6 +116,7 @@ async function fetchCopies(
   for (const name of disconnected) {
     lookup.onWarning(`the changes from ${name} on cannot be used: the piece before it is missing in ${settings.to}`);
   }
+  if (chosen instanceof SeveralHistoriesError && skipped.length === 0) throw chosen;
   if (skipped.length > 0)
     return `${skipped.at(-1)} in ${listed.store.place} is encrypted: pass the private key with --identity FILE`;
   if (chosen instanceof Error)

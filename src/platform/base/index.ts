@@ -32,7 +32,7 @@ export * from "./ports.ts";
 export { prefixEnd } from "./prefix-end.ts";
 export * from "./proxy-contacts.ts";
 export { Queue } from "./queue.ts";
-export { raisedAbove } from "./raised-revision.ts";
+export { raisedAbove, raiseStep } from "./raised-revision.ts";
 export * from "./read-retries.ts";
 export * from "./redact.ts";
 export * from "./semaphore.ts";

@@ -1,4 +1,4 @@
-const raiseStep = 1_000_000_000;
+export const raiseStep = 1_000_000_000;
 
 /**
  * The revision at which a cluster continues after it may have lost acknowledged writes. It is far above all known ones,

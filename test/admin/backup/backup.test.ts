@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { fstatSync } from "node:fs";
 import { chown, mkdir, readFile, stat, utimes, writeFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, extname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
@@ -130,7 +130,7 @@ test("a cluster that is older than its backups does not remove them", async (t) 
   assert.match(stdout, /^Backup saved at /);
   assert.match(stderr, /nothing was removed, since etcd-2020-01-03T000000Z-r5000.db is ahead/);
   const names = await place.names();
-  assert.deepEqual([names.length, names.slice(0, 2)], [3, old]);
+  assert.deepEqual([names.map((name) => extname(name)).slice(2), names.slice(0, 2)], [[".diverged", ".db"], old]);
 });
 
 test("a failure is reported with its reason, and leaves old backups and the last success unchanged", async (t) => {
@@ -336,7 +336,7 @@ test("a dry run writes nothing, and --if-older-than accepts a recent backup", as
   const { changed, path, revision } = await run("--if-older-than=1h");
   assert.equal(changed, true);
   assert.deepEqual(await run("--if-older-than=1h"), { changed: false, path, revision });
-  await writeCopyFailure(place.path, "unreachable");
+  await writeCopyFailure(place.path, { reason: "unreachable" });
   assert.equal((await run("--if-older-than=1h", "--dry-run")).changed, true);
   await writeCopyFailure(place.path, undefined);
   await utimes(path, 1, 1);

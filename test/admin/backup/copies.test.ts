@@ -1,14 +1,15 @@
 // Copies of backups in a bucket or by a command, and restores from them.
 
 import assert from "node:assert/strict";
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { prepareBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
+import { listBackups, prepareBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
 import { Copier } from "../../../src/admin/backup/copier.ts";
 import { type CopySettings, openCopyStore } from "../../../src/admin/backup/copies.ts";
 import { fetchForRestore, listForRestore } from "../../../src/admin/backup/fetch-copies.ts";
-import { partBytes } from "../../../src/admin/backup/limits.ts";
+import { interimBackupsMax, partBytes } from "../../../src/admin/backup/limits.ts";
+import type { RestoreTarget } from "../../../src/admin/backup/recorded.ts";
 import { S3Store } from "../../../src/admin/backup/s3.ts";
 import { signedHeaders } from "../../../src/admin/backup/s3-signature.ts";
 import { examineBackups } from "../../../src/admin/doctor/examine-backups.ts";
@@ -210,6 +211,51 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
   assert.deepEqual(await report(), ["backup-recent", 1]);
   const refused = await place.run(server.endpoint, ["--copy-to", "bucket"]);
   assert.match(refused.stderr, /--copy-to must be https:\/\/HOST\/BUCKET\/PREFIX or the absolute path/);
+});
+
+test("during an outage of the bucket, retries displace nothing, and each day displaces one", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  await mkdir(place.path);
+  const day = await place.putOld("etcd-2020-01-01T000000Z-r1.db");
+  const run = (to = "/nowhere/keep") => place.run(server.endpoint, ["--copy-to", to, "--keep=2"]);
+  const regular = async () => (await listBackups(place.path)).flatMap(({ name, isInterim }) => (isInterim ? [] : name));
+  const doctor = async () => JSON.stringify((await examineBackups({ path: place.path }, new Date())).at(-1));
+  const passDay = async () => {
+    const yesterday = new Date(Date.now() - 24 * 3_600_000);
+    for (const { name } of await listBackups(place.path)) await utimes(join(place.path, name), yesterday, yesterday);
+  };
+  for (let n = 0; n < 6; n++) assert.equal((await run()).exit, 1);
+  const [first] = await regular();
+  assert.deepEqual([await regular(), (await listBackups(place.path)).length], [[first, day], 2 + interimBackupsMax]);
+  assert.ok((await doctor()).includes(`never copied: ${first}"`), await doctor());
+  for (let n = 0; n < 2; n++) await passDay().then(() => run());
+  assert.equal((await listBackups(place.path)).length, 2);
+  assert.match(await doctor(), /never copied: 3 backups from .*, of which the retention has removed 1/);
+  // The oldest backup is copied before it is removed.
+  const waiting = await regular();
+  const { program, kept } = await createCopyCommand(t);
+  const { exit, stderr } = await passDay().then(() => run(program));
+  assert.deepEqual([exit, stderr.includes(`never copied: ${first}`)], [0, true]);
+  assert.deepEqual((await readdir(kept)).sort().slice(0, 2), waiting.toReversed());
+  assert.equal((await regular()).length, 2);
+});
+
+test("the backup of an empty cluster on a new machine does not become the latest copy", async (t) => {
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const { program, kept } = await createCopyCommand(t);
+  const find = async (target: RestoreTarget) => {
+    const { path } = await BackupPlace.make(t);
+    const lookup = { memberFile: `${path}.conf`, directory: path, identityFile: undefined, isLocal: false };
+    return findPoint({ ...lookup, env: { ETCD_BACKUP_COPY_TO: program }, onFetched() {}, onWarning() {} }, target);
+  };
+  await writeFile(join(kept, "etcd-2020-01-01T000000Z-r500.db"), "");
+  await (await BackupPlace.make(t)).backUp(server.endpoint, ["--copy-to", program]);
+  assert.equal((await readdir(kept)).filter((name) => name.endsWith(".diverged")).length, 1);
+  await assert.rejects(find({ kind: "latest" }), /different histories.*\n.*--revision 1\n.*--revision 500$/);
+  assert.equal((await find({ kind: "revision", revision: 500 })).backup.revision, 500);
+  await rm(join(kept, "etcd-2020-01-01T000000Z-r500.db"));
+  assert.equal((await find({ kind: "latest" })).revision, 1);
 });
 
 test("a bucket is reached through the HTTP proxy, and its certificate is verified there too", async (t) => {

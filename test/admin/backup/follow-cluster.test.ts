@@ -101,7 +101,8 @@ test("a cluster that was set back under the same ID is noticed, below or above t
     const revision = await m1.put("a", "recorded");
     await isCurrent(place, revision);
     await recording.stop();
-    const latest = await choosePoint(place.path, { kind: "latest" });
+    if (!says.test("recording")) await assert.rejects(choosePoint(place.path, { kind: "latest" }), /histories/);
+    const latest = await choosePoint(place.path, { kind: "revision", revision });
     assert.deepEqual([latest.backup.revision, latest.revision], [start, revision]);
   };
   await record(1, /recording/);

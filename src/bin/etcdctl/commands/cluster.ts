@@ -181,7 +181,8 @@ export const backup: Command = {
   short: "Saves a snapshot, verifies it with a test restore, and removes old ones",
   long: `Saves a snapshot from the first endpoint that responds, restores it to a temporary directory, and compares the result with
 the snapshot. Only then is the file renamed to its final name, and backups beyond --keep or older than --keep-for are removed.
-If anything fails, nothing is removed and the exit code is 1. etcd-backup.service runs this command.
+If that fails, nothing is removed and the exit code is 1. It is also 1 if the copy fails. Until a copy succeeds, only one
+backup a day counts towards --keep. etcd-backup.service runs this command.
 
 Each setting also has a variable, such as ETCD_BACKUP_KEEP_FOR for --keep-for. The default for --endpoints is
 ETCD_ADVERTISE_CLIENT_URLS. If no endpoint has a quorum, the other members that earlier runs have seen are tried.
