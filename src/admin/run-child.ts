@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { constants } from "node:os";
 import { restoreNodeVariables } from "../platform/base/index.ts";
 import { startTimer } from "../platform/base/long-timer.ts";
@@ -15,20 +15,22 @@ type ChildExit =
 /** Go's exit code for a process that was killed by a signal is -1, which a shell sees as 255. */
 const signaledExitCode = 255;
 
-/**
- * Runs a program that inherits etcdctl's standard output and standard error, and gets no input.
- * @param options.isDiagnostic - sends all its output to standard error, to keep it out of etcdctl's result
- */
+interface ChildOptions {
+  /** Sends all its output to standard error, to keep it out of etcdctl's result. */
+  readonly isDiagnostic?: boolean;
+  readonly timeoutMs?: number | undefined;
+  onSpawn?(child: ChildProcess): void;
+}
+
+/** Runs a program that inherits etcdctl's standard output and standard error, and gets no input. */
 export function runChild(
   [program, ...args]: readonly [string, ...string[]],
   env: Environment,
-  {
-    isDiagnostic = false,
-    timeoutMs,
-  }: { readonly isDiagnostic?: boolean; readonly timeoutMs?: number | undefined } = {},
+  { isDiagnostic = false, timeoutMs, onSpawn }: ChildOptions = {},
 ): Promise<ChildExit> {
   return new Promise((resolve) => {
     const child = spawn(program, args, { env: restoreNodeVariables(env), stdio: ["ignore", isDiagnostic ? 2 : 1, 2] });
+    onSpawn?.(child);
     if (timeoutMs) startTimer(timeoutMs, () => child.kill(), "unref");
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });

@@ -1,3 +1,7 @@
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { setTimeout as pause } from "node:timers/promises";
+import { ProcessTree } from "../../admin/process-tree.ts";
 import { runChild } from "../../admin/run-child.ts";
 import {
   type Client,
@@ -7,6 +11,7 @@ import {
   openSession,
   type Session,
   SessionExpired,
+  watchOwnership,
 } from "../../client/core/index.ts";
 import { ClientError } from "../../client/light/index.ts";
 import {
@@ -41,8 +46,7 @@ export async function lock(invocation: CliInvocation): Promise<void> {
     const mutex = new Mutex(session, name);
     await mutex.lock({ signal: interrupted }).catch(failIfExpired);
     if (program !== undefined) {
-      const env = { ETCD_LOCK_KEY: mutex.key, ETCD_LOCK_REV: String(mutex.header?.revision ?? 0) };
-      const end = await runChild([program, ...programArgs], { ...io.env, ...env });
+      const end = await runLocked([program, ...programArgs], { session, mutex, io });
       await mutex.unlock(releaseLimit(session)).catch((error: unknown) => {
         if (end.kind === "succeeded") throw error;
       });
@@ -53,9 +57,42 @@ export async function lock(invocation: CliInvocation): Promise<void> {
     const owner = await readOwner(client, mutex.key, interrupted);
     if (owner.kvs.length === 0) throw new CliError(exitCodes.error, "lock lost on init");
     printOwner(output, owner);
-    await untilInterrupted(interrupted, { lost: session.lost, sentence: "session expired" });
+    await untilInterrupted(interrupted, { session, key: mutex.key, sentence: "session expired" });
     await mutex.unlock(releaseLimit(session));
   });
+}
+
+/** The command gets SIGTERM when a twentieth of the TTL is left, but no earlier than this. */
+const stopMarginMsMax = 5_000;
+/** SIGKILL follows when this part of the margin is left, which allows for a late timer. */
+const reserveShare = 0.2;
+
+/** @throws {CliError} if the lock is lost, once the command and its descendants are stopped */
+async function runLocked(
+  command: readonly [string, ...string[]],
+  { session, mutex, io }: { readonly session: Session; readonly mutex: Mutex; readonly io: CliIo },
+): ReturnType<typeof runChild> {
+  const marginMs = Math.min((session.ttlSeconds * 1_000) / 20, stopMarginMsMax);
+  const finished = new AbortController();
+  const lost = watchOwnership(session, { key: mutex.key, marginMs, signal: finished.signal });
+  const env = { ...io.env, ETCD_LOCK_KEY: mutex.key, ETCD_LOCK_REV: String(mutex.header?.revision ?? 0) };
+  let tree: ProcessTree | undefined;
+  const onSpawn = (child: ChildProcess): void => {
+    tree = new ProcessTree(child, `ETCD_LOCK_KEY=${mutex.key}`);
+  };
+  try {
+    if (lost.aborted) throw new CliError(exitCodes.error, "session expired");
+    const running = runChild(command, env, { onSpawn });
+    const end = await Promise.race([running, once(lost, "abort").then(() => undefined)]);
+    if (end !== undefined && session.leftMs() > 0) return end;
+    tree!.terminate();
+    await pause(Math.max(0, Math.min(marginMs, session.leftMs()) - marginMs * reserveShare));
+    tree!.kill();
+    await running;
+    throw new CliError(exitCodes.error, "session expired: the lock was lost, so the command was stopped");
+  } finally {
+    finished.abort();
+  }
 }
 
 function failIfExpired(error: unknown): never {
@@ -125,7 +162,7 @@ async function campaign(
   const election = new Election(session, name);
   await election.campaign(Buffer.from(proposal), { signal: interrupted }).catch(failIfExpired);
   printOwner(output, await readOwner(client, election.key, interrupted));
-  await untilInterrupted(interrupted, { lost: session.lost, sentence: "elect: session expired" });
+  await untilInterrupted(interrupted, { session, key: election.key, sentence: "elect: session expired" });
   await election.resign(releaseLimit(session));
 }
 
@@ -144,16 +181,18 @@ function readOwner(client: Client, key: string, signal: AbortSignal): Promise<et
   return client.unary(Range, RangeRequest.create({ key: Buffer.from(key) }), { signal, outlastsOutages: true });
 }
 
-/** Resolves when the program is interrupted. @throws {CliError} if the session expires first */
+/** Resolves when the program is interrupted. @throws {CliError} if the session or its key is lost first */
 function untilInterrupted(
   interrupted: AbortSignal,
-  { lost, sentence }: { lost: AbortSignal; sentence: string },
+  { session, key, sentence }: { session: Session; key: string; sentence: string },
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
+  const finished = new AbortController();
+  const lost = watchOwnership(session, { key, marginMs: 0, signal: finished.signal });
+  return new Promise<void>((resolve, reject) => {
     const fail = () => reject(new CliError(exitCodes.error, sentence));
     if (interrupted.aborted) resolve();
     if (lost.aborted) fail();
     interrupted.addEventListener("abort", () => resolve(), { once: true });
     lost.addEventListener("abort", fail, { once: true });
-  });
+  }).finally(() => finished.abort());
 }

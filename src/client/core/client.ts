@@ -152,6 +152,11 @@ export class Client implements UnaryCaller {
     return iterateResponses(reader, () => this.#leases.remove(leaseId, reader), signal);
   }
 
+  /** See `LeaseRenewer.leftMs`. */
+  leaseLeftMs(leaseId: bigint): number {
+    return this.#leases.leftMs(leaseId);
+  }
+
   /** Closes all connections, which ends all calls. */
   close(): void {
     const error = closedError();

@@ -28,6 +28,7 @@ export class Owner implements Lock, Leadership {
   readonly #lease: HeldLease;
   readonly #lost = new AbortController();
   readonly #watch: KeyWatch;
+  #isReleased = false;
 
   constructor(calls: Calls, { key, lease, revision, what }: Owned) {
     this.key = key;
@@ -62,7 +63,14 @@ export class Owner implements Lock, Leadership {
     throw this.lost.reason;
   }
 
+  /** Also notices an expiry whose timer is late, because the event loop was blocked. @throws {EtcdError} */
+  throwIfLost(): void {
+    if (!this.#isReleased && this.#lease.session.leftMs() === 0) this.#lose("its lease was not renewed in time");
+    this.lost.throwIfAborted();
+  }
+
   async release(): Promise<void> {
+    this.#isReleased = true;
     await this.#watch.return();
     await this.#lease.close();
   }

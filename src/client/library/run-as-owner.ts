@@ -16,7 +16,7 @@ export async function runAsOwner<T>(
   const unsubscribe = abortWith(ended, signal);
   try {
     const result = await run(ended.signal, owner);
-    owner.lost.throwIfAborted();
+    owner.throwIfLost();
     return result;
   } finally {
     unsubscribe();

@@ -32,6 +32,8 @@ export interface Session {
   readonly ttlSeconds: number;
   /** Aborts when the lease is gone, or no longer kept alive. Never later than the lease expires on the server. */
   readonly lost: AbortSignal;
+  /** How long the lease lives at least. It is 0 even before `lost` aborts, if the process was not running. */
+  leftMs(): number;
   /** Stops keeping the lease alive; attached keys stay until it expires. */
   orphan(): Promise<void>;
   /**
@@ -63,6 +65,7 @@ export async function openSession(client: Client, options: SessionOptions = {}):
     leaseId,
     ttlSeconds,
     lost: lost.signal,
+    leftMs: () => client.leaseLeftMs(leaseId),
     orphan,
     // The default timeout is the TTL, because after that the lease has expired anyway.
     async close({ timeoutMs = ttlSeconds * 1_000 } = {}) {

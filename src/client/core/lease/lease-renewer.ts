@@ -69,6 +69,12 @@ export class LeaseRenewer {
     if (renewal?.readers.size === 0) this.#drop(renewal, undefined);
   }
 
+  /** The time until the lease counts as lost unless it is renewed; 0 if it is lost, or not kept alive. */
+  leftMs(leaseId: bigint): number {
+    const deadlineMs = this.#renewals.get(leaseId)?.deadlineMs ?? Number.NEGATIVE_INFINITY;
+    return Math.max(0, deadlineMs - this.#servers.deps.monotonicMs());
+  }
+
   close(error: Error): void {
     for (const renewal of [...this.#renewals.values()]) this.#drop(renewal, error);
   }
