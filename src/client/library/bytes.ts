@@ -1,5 +1,5 @@
 import { type KeyRange as InnerRange, prefixRange } from "../light/index.ts";
-import { rejectUnknown, warnOfUnknown } from "./check-options.ts";
+import { rejectUnknown } from "./check-options.ts";
 import type { Bytes, KeyRange, LeaseId } from "./types.ts";
 
 const toLastKey = Buffer.of(0);
@@ -21,12 +21,11 @@ export function toWireRange(target: Bytes | KeyRange): InnerRange {
   }
   if (typeof target === "object" && target !== null) {
     if ("prefix" in target) {
-      warnOfUnknown(target, ["prefix"], "a key range");
+      rejectUnknown(target, ["prefix"], "a key range");
       return prefixRange(toBuffer(target.prefix, "prefix"));
     }
     if ("from" in target) {
-      // With a misspelt `to`, a delete would run to the last key.
-      (target.to === undefined ? rejectUnknown : warnOfUnknown)(target, ["from", "to"], "a key range");
+      rejectUnknown(target, ["from", "to"], "a key range");
       const from = toBuffer(target.from, "from");
       const rangeEnd = target.to === undefined ? toLastKey : toBuffer(target.to, "to");
       // An empty range end would select only the first key.

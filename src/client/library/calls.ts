@@ -1,7 +1,7 @@
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 import type { Client as ClusterClient, StreamClientOptions } from "../core/index.ts";
 import { backoffMs, CallLimit, isRepeatable } from "../policy/index.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { libraryLimits } from "./limits.ts";
 import { publicError } from "./translate-error.ts";
 import type { CallOptions } from "./types.ts";
@@ -34,7 +34,7 @@ export class Calls {
     options: CallOptions = {},
     ownNames: readonly string[] = [],
   ): Promise<Response> {
-    warnOfUnknown(options, [...ownNames, ...callOptionNames]);
+    rejectUnknown(options, [...ownNames, ...callOptionNames]);
     const call = (limit: Limit) => this.cluster.unary(method, request, limit);
     return this.run(call, { ...options, isRepeatable: isRepeatable(method.path) });
   }

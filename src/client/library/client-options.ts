@@ -25,7 +25,7 @@ export interface ClientOptions {
    * progress.
    */
   readonly endpoints: string | readonly string[];
-  /** For servers with TLS. Endpoints without a scheme use TLS if this is given. */
+  /** For servers with TLS. Endpoints without a scheme use TLS if this is given, and `http://` is rejected. */
   readonly tls?: TlsOptions | undefined;
   /** For clusters with authentication. */
   readonly credentials?: { readonly user: string; readonly password: string } | undefined;

@@ -1,11 +1,11 @@
 import { setMaxListeners } from "node:events";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { Client as ClusterClient, NamespacedClient } from "../core/index.ts";
-import type { ClientOptions as ClusterOptions } from "../light/index.ts";
+import { type ClientOptions as ClusterOptions, parseEndpoint } from "../light/index.ts";
 import type { Auth, ClusterLeases, Maintenance, Members, Roles, Users } from "./admin-types.ts";
 import { formatLeaseId, parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
 import { Calls, injectedDeps } from "./calls.ts";
-import { warnOfUnknown } from "./check-options.ts";
+import { rejectUnknown } from "./check-options.ts";
 import type { ClientOptions } from "./client-options.ts";
 import { NamedElection } from "./election.ts";
 import { EtcdError } from "./error.ts";
@@ -62,6 +62,7 @@ export class Client implements AsyncDisposable {
     const clusterOptions = toClusterOptions(options);
     const prefix = toBuffer(options.namespace ?? "", "namespace");
     const connect = (endpoints: readonly string[]): Calls => {
+      if (clusterOptions.tls !== undefined) rejectPlain(endpoints);
       const own = { ...clusterOptions, endpoints };
       return new Calls(
         prefix.length === 0 ? new ClusterClient(own) : new NamespacedClient(own, prefix),
@@ -195,16 +196,23 @@ function toClusterOptions(options: ClientOptions): ClusterOptions {
     );
   }
   const { credentials, tls } = options;
-  warnOfUnknown(options, ["endpoints", "tls", "credentials", "namespace", "timeoutMs"], "the options of a client");
-  if (typeof tls === "object") {
-    warnOfUnknown(
+  rejectUnknown(options, ["endpoints", "tls", "credentials", "namespace", "timeoutMs"], "the options of a client");
+  if (tls !== undefined) {
+    rejectUnknown(
       tls,
       ["caFile", "certFile", "keyFile", "ca", "cert", "key", "serverName", "insecureSkipVerify"],
       "tls",
     );
   }
-  if (credentials !== undefined) warnOfUnknown(credentials, ["user", "password"], "credentials");
+  if (credentials !== undefined) rejectUnknown(credentials, ["user", "password"], "credentials");
   return { endpoints, credentials, tls, probesMembers: true, ...injectedDeps.get(options) };
+}
+
+/** @throws {TypeError} */
+function rejectPlain(endpoints: readonly string[]): void {
+  const plain = endpoints.find((endpoint) => parseEndpoint(endpoint).tls === "never");
+  if (plain === undefined) return;
+  throw new TypeError(`Cannot use tls with the endpoint "${plain}", which is not encrypted; use https://, or omit tls`);
 }
 
 const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];

@@ -1,7 +1,7 @@
 import { Election as ClusterElection, ElectionError } from "../core/index.ts";
 import { toBuffer } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { decodeKeyValue, toKeyValue } from "./key-value.ts";
 import type { HeldLease, Leases } from "./lease.ts";
 import type { Election, Leadership, LockOptions } from "./lease-types.ts";
@@ -45,7 +45,7 @@ export class NamedElection implements Election {
   }
 
   async leader(options: CallOptions = {}): Promise<KeyValue | undefined> {
-    warnOfUnknown(options, callOptionNames);
+    rejectUnknown(options, callOptionNames);
     const { calls } = this.#parts;
     const response = await calls.run((limit) => this.#asObserver().leader(limit).catch(undefinedWithoutLeader), {
       ...options,
@@ -55,7 +55,7 @@ export class NamedElection implements Election {
   }
 
   async *observe(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<KeyValue, undefined, void> {
-    warnOfUnknown(options, ["signal"]);
+    rejectUnknown(options, ["signal"]);
     const { signal } = options;
     try {
       for await (const { kvs } of this.#asObserver().observe({ signal })) yield decodeKeyValue(kvs[0]!);

@@ -1,7 +1,7 @@
 import { openSession, type Session } from "../core/index.ts";
 import { formatLeaseId } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
 import type { Lease, LeaseOptions } from "./lease-types.ts";
 import { libraryLimits } from "./limits.ts";
@@ -66,7 +66,7 @@ export class Leases {
 
   /** @throws {EtcdError} */
   async open(options: LeaseOptions): Promise<HeldLease> {
-    warnOfUnknown(options, ["ttlSeconds", ...callOptionNames]);
+    rejectUnknown(options, ["ttlSeconds", ...callOptionNames]);
     const { ttlSeconds = libraryLimits.ttlSeconds, ...callOptions } = options;
     checkTtl(ttlSeconds);
     const session = await this.#calls.run((limit) => openSession(this.#calls.cluster, { ttlSeconds, ...limit }), {

@@ -3,7 +3,7 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { abortWith } from "./abort-with.ts";
 import type { Alarm, Maintenance, MemberCallOptions, MemberStatus } from "./admin-types.ts";
 import type { Calls } from "./calls.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
 import { parseMemberId } from "./members.ts";
 import { publicError } from "./translate-error.ts";
@@ -50,7 +50,7 @@ export class ClusterMaintenance implements Maintenance {
   }
 
   async *snapshot(options: MemberCallOptions = {}): AsyncGenerator<Uint8Array, undefined, void> {
-    warnOfUnknown(options, ["endpoint", ...callOptionNames]);
+    rejectUnknown(options, ["endpoint", ...callOptionNames]);
     const { endpoint, signal, timeoutMs = unlimited.timeoutMs } = options;
     const calls = endpoint === undefined ? this.#access.calls : this.#access.connect(endpoint);
     try {
@@ -84,6 +84,7 @@ export class ClusterMaintenance implements Maintenance {
 
   /** Only the leader can transfer leadership. */
   async moveLeader(to: string, options: CallOptions = {}): Promise<void> {
+    rejectUnknown(options, callOptionNames);
     const request = MoveLeaderRequest.create({ targetId: parseMemberId(to) });
     const endpoint = await this.#leaderEndpoint(options);
     await this.#withEndpoint({ endpoint }, (calls) => calls.unary(MoveLeader, request, options));

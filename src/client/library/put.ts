@@ -1,6 +1,6 @@
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Calls } from "./calls.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { checkTtl } from "./lease.ts";
 import type { PutOptions, PutResult } from "./types.ts";
 import { putResult } from "./write-requests.ts";
@@ -15,7 +15,7 @@ const optionNames = ["lease", "ttlSeconds", "withPrevious", ...callOptionNames];
  * @throws {TypeError} @throws {EtcdError}
  */
 export async function put(calls: Calls, request: etcdserverpb.PutRequest, options: PutOptions): Promise<PutResult> {
-  warnOfUnknown(options, optionNames);
+  rejectUnknown(options, optionNames);
   const { cluster } = calls;
   const { ttlSeconds, signal, timeoutMs } = options;
   let leased = request;

@@ -2,7 +2,7 @@ import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { type KeyRange, readInParts } from "../light/index.ts";
 import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import type { Bytes, KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
 
@@ -45,7 +45,7 @@ export class RangeReader implements KeyValues {
 
   /** Reads nothing yet. @throws {TypeError} */
   constructor(calls: Calls, range: KeyRange, options: ReadAllOptions) {
-    warnOfUnknown(options, [...rangeOptionNames, "serializable", ...callOptionNames]);
+    rejectUnknown(options, [...rangeOptionNames, "serializable", ...callOptionNames]);
     const { keysOnly = false, limit, revision = 0, serializable = false, signal, timeoutMs } = options;
     const read = { range, revision, isKeysOnly: keysOnly, serializable, sort: toWireSort(options) };
     const keysMax = limit ?? Number.POSITIVE_INFINITY;

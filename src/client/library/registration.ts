@@ -3,7 +3,7 @@
 import { policyLimits } from "../policy/index.ts";
 import { abortWith, untilAborted } from "./abort-with.ts";
 import type { Calls } from "./calls.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
 import { isWorthNewLease, type Leases } from "./lease.ts";
 import type { RegisterOptions, Registration } from "./lease-types.ts";
@@ -23,7 +23,7 @@ interface Entry {
 
 /** Resolves after the first write. @throws {TypeError} @throws {EtcdError} if the cluster rejects that write */
 export async function register(entry: Entry, options: RegisterOptions): Promise<Registration> {
-  warnOfUnknown(options, ["ttlSeconds", "onRegistered", "onLost", ...callOptionNames]);
+  rejectUnknown(options, ["ttlSeconds", "onRegistered", "onLost", ...callOptionNames]);
   const { timeoutMs = Number.POSITIVE_INFINITY } = options;
   const stop = new AbortController();
   abortWith(stop, options.signal);

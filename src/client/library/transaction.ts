@@ -1,6 +1,6 @@
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
-import { warnOfUnknown } from "./check-options.ts";
+import { rejectUnknown } from "./check-options.ts";
 import { EncodedCondition, EncodedOperation } from "./encoded.ts";
 import { decodeKeyValue, toKeyValue } from "./key-value.ts";
 import { rangeOptionNames, toWireSort } from "./range-reader.ts";
@@ -53,7 +53,7 @@ export const op: Operations = {
       ({ responseRange }) => toKeyValue(responseRange?.kvs[0]),
     ),
   getAll(range, options = {}) {
-    warnOfUnknown(options, rangeOptionNames);
+    rejectUnknown(options, rangeOptionNames);
     const { keysOnly = false, limit = 0, revision = 0 } = options;
     const wanted = { keysOnly, limit: BigInt(limit), revision: BigInt(revision), ...toWireSort(options) };
     return new EncodedOperation<RangeResult>(
@@ -62,14 +62,14 @@ export const op: Operations = {
     );
   },
   put(key, value, options = {}) {
-    warnOfUnknown(options, ["lease", "withPrevious"]);
+    rejectUnknown(options, ["lease", "withPrevious"]);
     return new EncodedOperation<PutResult>(
       RequestOp.create({ requestPut: putRequest(key, value, options) }),
       ({ responsePut }, revision) => putResult(responsePut!, revision),
     );
   },
   delete(target, options = {}) {
-    warnOfUnknown(options, ["withPrevious"]);
+    rejectUnknown(options, ["withPrevious"]);
     return new EncodedOperation<DeleteResult>(
       RequestOp.create({ requestDeleteRange: deleteRequest(target, options) }),
       ({ responseDeleteRange }, revision) => deleteResult(responseDeleteRange!, revision),

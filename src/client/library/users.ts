@@ -4,6 +4,7 @@ import { authpb, etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Auth, Permission, Roles, Users } from "./admin-types.ts";
 import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
+import { rejectUnknown } from "./check-options.ts";
 import type { Bytes, KeyRange } from "./types.ts";
 
 const method = services["etcdserverpb.Auth"];
@@ -60,7 +61,9 @@ export function createRoles(calls: Calls): Roles {
     async add(name, options) {
       await calls.unary(method.RoleAdd, request.AuthRoleAddRequest.create({ name }), options);
     },
-    async grant(name, { access, target }, options) {
+    async grant(name, permission, options) {
+      rejectUnknown(permission, ["access", "target"], "a permission");
+      const { access, target } = permission;
       const permType = accessTypes[access];
       if (permType === undefined) {
         const given = JSON.stringify(access);

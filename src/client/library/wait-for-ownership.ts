@@ -1,7 +1,7 @@
 import { SessionExpired } from "../core/index.ts";
 import { abortWith, untilAborted } from "./abort-with.ts";
 import type { Calls } from "./calls.ts";
-import { callOptionNames, warnOfUnknown } from "./check-options.ts";
+import { callOptionNames, rejectUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
 import { type HeldLease, isWorthNewLease, type Leases } from "./lease.ts";
 import type { LockOptions } from "./lease-types.ts";
@@ -34,7 +34,7 @@ interface Queue {
  * @throws {EtcdError}
  */
 export async function waitForOwnership(queue: Queue, options: LockOptions): Promise<Owner | undefined> {
-  warnOfUnknown(options, ["ttlSeconds", ...callOptionNames]);
+  rejectUnknown(options, ["ttlSeconds", ...callOptionNames]);
   const { signal, timeoutMs = Number.POSITIVE_INFINITY, ttlSeconds } = options;
   signal?.throwIfAborted();
   const waiting = new AbortController();

@@ -4,7 +4,7 @@ import { ClientError } from "../light/index.ts";
 import { abortWith } from "./abort-with.ts";
 import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import { warnOfUnknown } from "./check-options.ts";
+import { rejectUnknown } from "./check-options.ts";
 import { EtcdError } from "./error.ts";
 import { decodeKeyValue, toKeyValue, withStrings } from "./key-value.ts";
 import { RangeReader } from "./range-reader.ts";
@@ -71,7 +71,7 @@ export class KeyWatch implements Watch {
 
   /** Starts immediately. @throws {TypeError} */
   constructor(calls: Calls, target: Bytes | KeyRange, options: WatchOptions) {
-    warnOfUnknown(options, ["fromRevision", "withCurrent", "withPrevious", "only", "signal"]);
+    rejectUnknown(options, ["fromRevision", "withCurrent", "withPrevious", "only", "signal"]);
     const { fromRevision = 0, signal, withCurrent = false } = options;
     if (withCurrent && fromRevision !== 0) {
       throw new TypeError("The watch options withCurrent and fromRevision are mutually exclusive");

@@ -280,7 +280,6 @@ for (const kind of ["upstream", "appliance"] as const) {
   test(`all calls against the server "${kind}"`, async (t) => {
     const client = await startClient(t, kind);
     if (client === undefined) return;
-    const warnings = t.mock.method(process, "emitWarning");
     await t.test("key-values", () => useKeyValues(client));
     await t.test("ranges are read in pages at one revision", () => readRanges(client));
     await t.test("transactions", () => makeTransactions(client));
@@ -293,10 +292,6 @@ for (const kind of ["upstream", "appliance"] as const) {
     await t.test("a key expires", () => expireKey(client));
     await t.test("a namespace", () => useNamespace(client));
     await t.test("members, maintenance, users and roles", () => administer(client));
-    assert.deepEqual(
-      warnings.mock.calls.map((call) => call.arguments[0]),
-      [],
-    );
   });
 }
 
@@ -338,22 +333,36 @@ test("bad input is rejected before anything is sent", async () => {
   await client.close();
 });
 
-test("every kind of call warns of an unknown option once, and honours its timeout", async (t) => {
-  const warnings = t.mock.method(process, "emitWarning", () => {});
-  await using client = new Client({ endpoints: await freeAddress(), timeoutMs: 1, auth: {} } as never);
+test("every kind of call rejects an unknown option before it connects, and honours its timeout", async () => {
+  await using client = new Client({ endpoints: await freeAddress(), timeoutMs: 1 });
   const calls: Record<string, (options: object) => Promise<unknown>> = {
     get: (options) => client.get("a", options),
     getAll: (options) => client.getAll({ prefix: "" }, options).toArray(),
     put: (options) => client.put("a", "", { ...options, ttlSeconds: 5 }),
+    delete: (options) => client.delete({ prefix: "a" }, options),
     lease: (options) => client.lease(options),
     tryLock: (options) => client.tryLock("a", options),
     leader: (options) => client.election("a").leader(options),
     register: (options) => client.register("a", "", { ...options, timeoutMs: 1 }),
     add: (options) => client.members.add([], options),
   };
-  for (const [name, call] of [...Object.entries(calls), ...Object.entries(calls)]) {
-    await assert.rejects(call({ [name]: true }), { code: "TIMEOUT" });
+  for (const [name, call] of Object.entries(calls)) {
+    await assert.rejects(async () => call({ [name]: true }), { name: "TypeError", message: RegExp(`field "${name}"`) });
+    await assert.rejects(call({}), { code: "TIMEOUT" });
   }
-  const named = warnings.mock.calls.map((call) => /^Unknown field "(\w+)"/.exec(String(call.arguments[0]))?.[1]);
-  assert.deepEqual(named, ["auth", ...Object.keys(calls)]);
+  await assert.rejects(client.delete({ prefix: "a", to: "b" } as never), /"to" in a key range/);
+  await assert.rejects(client.maintenance.moveLeader("1", { force: true } as never), /Unknown field "force"/);
+});
+
+test("a client rejects unknown options, and tls with an endpoint that would not use it", async () => {
+  const address = await freeAddress();
+  const create = (options: object) => () => new Client({ endpoints: address, ...options });
+  assert.throws(create({ prefix: "a/" }), /Unknown field "prefix" in the options of a client/);
+  assert.throws(create({ tls: { cafile: "ca.crt" } }), /Unknown field "cafile" in tls/);
+  assert.throws(create({ tls: false }), /Cannot use boolean as tls/);
+  const plain = { name: "TypeError", message: /which is not encrypted/ };
+  assert.throws(create({ tls: {}, endpoints: [`https://${address}`, `http://${address}`] }), plain);
+  await using client = create({ tls: {}, endpoints: [address, `https://${address}`] })();
+  await assert.rejects(async () => client.maintenance.status({ endpoint: `http://${address}` }), plain);
+  await create({ tls: undefined, endpoints: `http://${address}` })().close();
 });
