@@ -6,7 +6,7 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
   {
     name: "a cancelled Lock deletes the key that a repeated call has adopted",
     file: "src/server/api/candidates.ts",
-    find: "isUsable ? entered : await enter(true)",
+    find: "isUsable ? entered : await enter(access.identity, true)",
     replace: "entered",
   },
   {
