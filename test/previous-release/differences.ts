@@ -15,6 +15,13 @@ export interface Difference {
 
 export const differences: readonly Difference[] = [
   {
+    file: "test/admin/backup/backup.test.ts",
+    test: "a cluster that is older than its backups does not remove them",
+    output: "-r5000.db",
+    reason: "It counts the files, and the new backup has a marker of its history.",
+    changelog: "With several histories",
+  },
+  {
     file: "test/proxy/reverse/flow.test.ts",
     test: "cancellations propagate to the member",
     output: "the member has them",
