@@ -8,6 +8,7 @@
 //   dist/lib/etcd/console/             the page of the console
 //   dist/lib/etcd/classic-level.node   LevelDB for this platform
 //   dist/lib/etcd/bcrypt.node          bcrypt for this platform
+//   dist/lib/etcd/crc32.node           CRC-32C for this platform
 //   dist/lib/etcd/node_modules/sd-notify   only if its native module could be compiled
 //   dist/lib/etcd/compile-cache        V8's bytecode of the programs: build/warm-up.ts
 //   dist/lib/etcd/THIRD-PARTY-LICENSES
@@ -23,7 +24,6 @@ import { bundlePrograms } from "./build/bundle-programs.ts";
 import { findBundledPackages, writeLicenses } from "./build/bundled-packages.mjs";
 import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
 import { bundleConsolePage } from "./build/console-page.mjs";
-import { crcLibraryInside } from "./build/crc-library.ts";
 import { launcher } from "./build/launcher.ts";
 import { moveSourceMaps } from "./build/source-maps.ts";
 import { threadCodeFiles } from "./build/threads.mjs";
@@ -33,7 +33,7 @@ const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const packages = join(root, "node_modules");
 const programs = ["etcd", "etcdctl", "etcdutl"];
 
-/** classic-level and bcrypt find their binaries next to the code. */
+/** The native modules find their binaries next to the code. */
 const nativeModules: Plugin = {
   name: "native-modules",
   setup({ onLoad, onResolve }) {
@@ -46,6 +46,9 @@ const nativeModules: Plugin = {
     );
     onLoad({ filter: /^bcrypt$/, namespace: "addon" }, () => ({
       contents: 'module.exports = () => require("./bcrypt.node");',
+    }));
+    onLoad({ filter: /@node-rs\/crc32\/index\.js$/ }, () => ({
+      contents: 'module.exports = require("./crc32.node");',
     }));
     onResolve({ filter: /\.node$/ }, ({ path }) => ({ path, external: true }));
   },
@@ -116,6 +119,14 @@ export function prebuiltBcrypt(arch: string): string {
   return join(packages, "bcrypt", "prebuilds", `linux-${arch}`, "bcrypt.glibc.node");
 }
 
+/** npm installs this package only for the machine's own architecture. */
+export const crcPackage = (arch: string): string => `@node-rs/crc32-linux-${arch}-gnu`;
+
+/** @param directory that of `crcPackage` */
+export function prebuiltCrc(arch: string, directory = join(packages, crcPackage(arch))): string {
+  return join(directory, `crc32.linux-${arch}-gnu.node`);
+}
+
 /** Whether the shipped Node can load the module, which fails if it was compiled for another one. */
 export function isLoadable(module: string): boolean {
   const script = "process.dlopen({ exports: {} }, process.argv[1])";
@@ -149,6 +160,7 @@ async function placeNativeParts(lib: string): Promise<void> {
   await linkOrCopy(shippedNode(), join(lib, "node"));
   await copyFile(prebuiltClassicLevel(process.arch), join(lib, "classic-level.node"));
   await copyFile(prebuiltBcrypt(process.arch), join(lib, "bcrypt.node"));
+  await copyFile(prebuiltCrc(process.arch), join(lib, "crc32.node"));
   const compiled = compiledSdNotify();
   if (compiled === undefined) {
     console.warn(withoutSdNotify);
@@ -187,13 +199,7 @@ export async function buildPrograms(options: BuildOptions): Promise<string[]> {
   const { entryPoints, mapsDir, commit = formatCommit(findCommit(root)) } = options;
   const threads: Metafile[] = [];
   const ownCommit = commitInside(commit);
-  const plugins = [
-    nativeModules,
-    shippedConfInside,
-    threadCodeInside(threads, [ownCommit]),
-    crcLibraryInside,
-    ownCommit,
-  ];
+  const plugins = [nativeModules, shippedConfInside, threadCodeInside(threads, [ownCommit]), ownCommit];
   const metafiles = [
     ...(await bundlePrograms({ root, entryPoints, outDir: lib, plugins, hasSourceMaps: mapsDir !== undefined })),
     await bundleConsolePage(join(lib, "console")),

@@ -96,7 +96,7 @@ async function main(): Promise<void> {
     const dist = join(staging.work, "programs");
     const mapsDir = join(staging.work, `etcd-appliance-${version}-source-maps`);
     const { bundled } = await buildFromSource(dist, { commit: formatCommit(commit), mapsDir });
-    await writeFile(join(staging.outDir, `${basename(mapsDir)}.tar.gz`), packSourceMaps(mapsDir, commit.epoch));
+    await writeFile(join(staging.outDir, `${basename(mapsDir)}.tar.gz`), await packSourceMaps(mapsDir, commit.epoch));
     // Fails early if the output is inside the tree and not ignored.
     checkUnchanged();
     const build = { ...staging, dist, bundled: bundled.map(bundledComponent), epoch: commit.epoch };

@@ -21,14 +21,14 @@ jobs:
     timeout-minutes: 60
     steps:
       - &checkout
-        uses: actions/checkout@v4
+        uses: actions/checkout@v7
         with:
           # The gate compares with the base commit, and the full tier builds earlier releases.
           fetch-depth: 0
       - &trust
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - &go
-        uses: actions/setup-go@v5
+        uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false
@@ -40,7 +40,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       # The first command installs the dependencies, whose messages must not get into the list.
       - run: npm run test:all -- --list
       - id: list
@@ -59,11 +59,11 @@ jobs:
       - *checkout
       - *trust
       - *go
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/run --prepare
       - run: npm run test:all -- --no-cache ${{ matrix.step }}
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: checks-${{ matrix.step }}
           path: dist/checks
@@ -74,8 +74,8 @@ jobs:
     if: ${{ !cancelled() && needs.full-step.result != 'skipped' }}
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           pattern: checks-*
           merge-multiple: true
@@ -91,9 +91,9 @@ jobs:
       - *checkout
       - *trust
       - *go
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/run --prepare
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: dist/checks/mutant-seeds.json
           key: mutant-seeds-${{ github.run_id }}

@@ -21,7 +21,7 @@ test("a stack trace of a minified program maps to its source, and maps do not ch
   await moveSourceMaps({ root, from: outDir, to: maps });
   assert.deepEqual(readdirSync(outDir), ["etcd.code"]);
   assert.equal(
-    String(spawnSync("tar", ["-tz"], { input: packSourceMaps(maps, 0) }).stdout),
+    String(spawnSync("tar", ["-tz"], { input: await packSourceMaps(maps, 0) }).stdout),
     "maps/\nmaps/etcd.code.map\n",
   );
 

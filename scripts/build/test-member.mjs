@@ -11,7 +11,8 @@ import { build } from "esbuild";
  * loaded when they are needed.
  */
 const leftOut = /\/(run-proxy|sub-programs|check-config|open-console|config-error|import-upstream-data)\.ts$/;
-const packagesApart = /^(node-forge|@grpc\/grpc-js|yaml|bcrypt|sd-notify|classic-level\/package\.json)$/;
+const packagesApart =
+  /^(node-forge|@grpc\/grpc-js|yaml|bcrypt|@node-rs\/crc32|sd-notify|classic-level\/package\.json)$/;
 
 const memberAlone = {
   name: "member-alone",

@@ -16,7 +16,7 @@ const repository = "etcd-appliance";
 
 /** Package files that are only needed for systemd and package upgrades. */
 const leftOut =
-  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-(official|upstream)-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
+  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-upstream-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
 
 const isInImage = ({ path }: Entry): boolean => /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
 
@@ -77,7 +77,7 @@ function buildImageConfig(versions: readonly string[]): object {
     WorkingDir: "/var/lib/etcd",
     ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
     // Data that an upstream image left in a volume is imported, and the original is kept.
-    Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ETCD_IMPORT_OFFICIAL_DATA=true"],
+    Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ETCD_IMPORT_UPSTREAM_DATA=true"],
     StopSignal: "SIGTERM",
     Labels: {
       "org.opencontainers.image.title": repository,
@@ -95,7 +95,7 @@ export async function buildImage(options: BuildOptions): Promise<{ path: string;
   const programs = await programFiles(options);
   const packages = await debianPackages(usedPackages, { machine, work });
   const isRuntime = ({ path }: TarEntry): boolean => path === "usr/lib/etcd/node";
-  const archive = ociArchive({
+  const archive = await ociArchive({
     machine,
     compression,
     epoch,

@@ -34,7 +34,7 @@ interface Descriptor {
 
 const media = "application/vnd.oci.image";
 
-export function ociArchive(options: ImageOptions): Buffer {
+export async function ociArchive(options: ImageOptions): Promise<Buffer> {
   const { machine, name, layers, config, compression, epoch } = options;
   const blobs = new Map<string, TarEntry>();
   const add = (content: Buffer, mediaType: string): Descriptor => {
@@ -45,7 +45,7 @@ export function ociArchive(options: ImageOptions): Buffer {
   };
   const addJson = (value: object, mediaType: string): Descriptor => add(Buffer.from(JSON.stringify(value)), mediaType);
   const created = new Date(epoch * 1000).toISOString();
-  const tars = layers.map(({ entries }) => createTar(entries, epoch));
+  const tars = await Promise.all(layers.map(({ entries }) => createTar(entries, epoch)));
   const layerType = `${media}.layer.v1.tar${compression === "gzip" ? "+gzip" : ""}`;
   const packed = tars.map((tar) =>
     // Node writes no time into the header.

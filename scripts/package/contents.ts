@@ -57,7 +57,7 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
   const bin = ["etcd", "etcdctl", "etcdutl"].map((name) =>
     textEntry(`usr/bin/${name}`, launcher(name, `/${libDir}`), 0o755),
   );
-  const replaced = new Set(["node", "classic-level.node", "bcrypt.node", notify, licenses]);
+  const replaced = new Set(["node", "classic-level.node", "bcrypt.node", "crc32.node", notify, licenses]);
   const lib = await directoryEntries(
     libDir,
     join(dist, "lib", "etcd"),
@@ -68,11 +68,11 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
   return [
     ...bin,
     ...(await Promise.all([...scripts, fileEntry(`${libDir}/save-bytecode.mjs`, saver)])),
-    textEntry(`${libDir}/import-official-data`, importAlias, 0o755),
     ...lib,
     { path: `${libDir}/node`, mode: 0o755, content: { file: parts.node } },
     { path: `${libDir}/classic-level.node`, mode: 0o644, content: { file: parts.classicLevel } },
     { path: `${libDir}/bcrypt.node`, mode: 0o644, content: { file: parts.bcrypt } },
+    { path: `${libDir}/crc32.node`, mode: 0o644, content: { file: parts.crc32 } },
     { path: `${libDir}/${notify}`, mode: 0o644, content: { file: parts.sdNotify } },
     textEntry(`${libDir}/${licenses}`, await thirdPartyLicenses({ dist, machine })),
   ];
@@ -83,9 +83,6 @@ export async function thirdPartyLicenses(options: Pick<ContentsOptions, "dist" |
   const texts = await readFile(join(options.dist, "lib", "etcd", licenses), "utf8");
   return texts.replace(/^node-linux-\w+ /m, `node-linux-${options.machine.node} `);
 }
-
-/** The earlier name of the script. */
-const importAlias = '#!/bin/sh\nexec /usr/lib/etcd/import-upstream-data "$@"\n';
 
 /** Path in the package to path in the repository. */
 const service: Readonly<Record<string, string>> = {
@@ -192,7 +189,7 @@ License: Apache-2.0
 Files: usr/lib/etcd/node usr/lib/etcd/*.node usr/lib/etcd/*.js usr/lib/etcd/*.code usr/lib/etcd/*.cjs
 Copyright: as stated for each in /usr/lib/etcd/THIRD-PARTY-LICENSES
 License: third-party
- The runtime Node.js, the LevelDB, bcrypt and sd-notify modules, and the npm
+ The runtime Node.js, the LevelDB, bcrypt, CRC and sd-notify modules, and the npm
  packages that are bundled into the programs. The licence of each of them, in
  full and with its copyright notices, is in
  /usr/lib/etcd/THIRD-PARTY-LICENSES.

@@ -56,6 +56,7 @@ async function collectFiles({ dist, parts }: ExecutableOptions, files: string): 
   for (const name of names) await cp(join(lib, name), join(files, name), { recursive: true });
   await cp(parts.classicLevel, join(files, "classic-level.node"));
   await cp(parts.bcrypt, join(files, "bcrypt.node"));
+  await cp(parts.crc32, join(files, "crc32.node"));
   await cp(parts.sdNotify, join(files, "node_modules/sd-notify/notify.node"));
 }
 

@@ -30,7 +30,7 @@ const forMachine = "#!/bin/sh\n# of the machine that it is for\n";
 /** The output of `npm run build`. */
 function createStubs(place: string): {
   dist: string;
-  parts: Record<"node" | "classicLevel" | "bcrypt" | "sdNotify", string>;
+  parts: Record<"node" | "classicLevel" | "bcrypt" | "crc32" | "sdNotify", string>;
 } {
   const dist = join(place, "programs");
   const files: Readonly<Record<string, string>> = {
@@ -46,7 +46,7 @@ function createStubs(place: string): {
     "lib/etcd/node_modules/sd-notify/notify.node": "of the machine that builds",
     "lib/etcd/THIRD-PARTY-LICENSES": "level 1.0 (MIT)\n\nnode-linux-x64 26.10.0 (MIT)\n",
   };
-  const partNames = ["node", "classicLevel", "bcrypt", "sdNotify"] as const;
+  const partNames = ["node", "classicLevel", "bcrypt", "crc32", "sdNotify"] as const;
   const parts = Object.fromEntries(partNames.map((name) => [name, join(place, "parts", name)]));
   for (const [name, text] of Object.entries(files)) put(join(dist, name), text);
   for (const name of partNames) put(parts[name]!, name === "node" ? forMachine : "library");
@@ -102,7 +102,6 @@ test("a deb has every file with its owner and mode, and a common date", async (t
     "usr/bin/etcdctl",
     "usr/bin/etcdutl",
     "usr/lib/etcd/node",
-    "usr/lib/etcd/import-official-data",
     "usr/lib/etcd/import-upstream-data",
   ]) {
     assert.match(files.get(`/${name}`) ?? "", /^-rwxr-xr-x/, name);
@@ -112,6 +111,7 @@ test("a deb has every file with its owner and mode, and a common date", async (t
     "usr/share/etcd/defaults/backup.conf",
     "usr/lib/etcd/THIRD-PARTY-LICENSES",
     "usr/lib/etcd/bcrypt.node",
+    "usr/lib/etcd/crc32.node",
     "usr/lib/etcd/classic-level.node",
     "usr/lib/etcd/node_modules/sd-notify/notify.node",
     "usr/lib/systemd/system/etcd.service",

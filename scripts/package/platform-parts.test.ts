@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { skipOutsideCi } from "../../test/support/skip.ts";
-import { prebuiltBcrypt, prebuiltClassicLevel } from "../build.ts";
+import { prebuiltBcrypt, prebuiltClassicLevel, prebuiltCrc } from "../build.ts";
 import { debControl } from "./deb.ts";
 import { architectures, root } from "./identity.ts";
 import { isInstalled } from "./tools.ts";
@@ -23,6 +23,7 @@ const glibcMost = 28;
 const shipped = [
   join(root, "node_modules", `node-linux-${process.arch}`, "bin", "node"),
   join(root, "node_modules", "sd-notify", "build", "Release", "notify.node"),
+  prebuiltCrc(process.arch),
   ...architectures.flatMap(({ node }) => [prebuiltClassicLevel(node), prebuiltBcrypt(node)]),
 ];
 

@@ -1,11 +1,18 @@
-// The platform-dependent parts of a package: Node, LevelDB, bcrypt, and the module that talks to systemd. For this
-// machine npm has already installed them; for another one they come from the same packages at the same versions,
+// The platform-dependent parts of a package: Node, LevelDB, bcrypt, CRC-32C, and the module that talks to systemd. For
+// this machine npm has already installed them; for another one they come from the same packages at the same versions,
 // checked against package-lock.json, and the module is built by a cross compiler.
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { compiledSdNotify, prebuiltBcrypt, prebuiltClassicLevel, sdNotifyInstallHint } from "../build.ts";
+import {
+  compiledSdNotify,
+  crcPackage,
+  prebuiltBcrypt,
+  prebuiltClassicLevel,
+  prebuiltCrc,
+  sdNotifyInstallHint,
+} from "../build.ts";
 import { type Architecture, root } from "./identity.ts";
 import { requireTools, run } from "./tools.ts";
 
@@ -14,6 +21,7 @@ export interface PlatformParts {
   readonly node: string;
   readonly classicLevel: string;
   readonly bcrypt: string;
+  readonly crc32: string;
   readonly sdNotify: string;
 }
 
@@ -25,7 +33,9 @@ export async function platformParts(machine: Architecture, work: string): Promis
   const isThisMachine = machine.node === process.arch;
   const strip = isThisMachine ? "strip" : `${machine.gnu}-strip`;
   requireTools([strip]);
-  const runtime = isThisMachine ? join(modules, `node-linux-${machine.node}`) : await fetchRuntime(machine, work);
+  const findPackage = async (name: string) => (isThisMachine ? join(modules, name) : fetchPackage(name, work));
+  const runtime = await findPackage(`node-linux-${machine.node}`);
+  const crc32 = prebuiltCrc(machine.node, await findPackage(crcPackage(machine.node)));
   const node = join(work, "node");
   const sdNotify = join(work, "notify.node");
   await run(strip, ["--strip-unneeded", "-o", node, join(runtime, "bin", "node")]);
@@ -40,7 +50,7 @@ export async function platformParts(machine: Architecture, work: string): Promis
   if (!existsSync(prebuilt)) throw new Error(`Cannot build packages as ${prebuilt} is missing`);
   const classicLevel = join(work, "classic-level.node");
   await copyFile(prebuilt, classicLevel);
-  return { node, classicLevel, bcrypt: prebuiltBcrypt(machine.node), sdNotify };
+  return { node, classicLevel, bcrypt: prebuiltBcrypt(machine.node), crc32, sdNotify };
 }
 
 interface LockedPackage {
@@ -48,16 +58,16 @@ interface LockedPackage {
   readonly integrity: string;
 }
 
-/** Unpacks the npm package of Node for another machine. */
-async function fetchRuntime(machine: Architecture, work: string): Promise<string> {
-  const name = `node-linux-${machine.node}`;
+/** Unpacks an npm package for another machine. */
+async function fetchPackage(name: string, work: string): Promise<string> {
   const lock = JSON.parse(await readFile(join(root, "package-lock.json"), "utf8")) as {
     readonly packages: Readonly<Record<string, LockedPackage>>;
   };
   const locked = lock.packages[`node_modules/${name}`];
   if (locked === undefined) throw new Error(`Cannot find ${name} in package-lock.json`);
   requireTools(["npm", "tar"]);
-  const archive = join(work, `${name}-${locked.version}.tgz`);
+  const stem = name.replace("@", "").replace("/", "-");
+  const archive = join(work, `${stem}-${locked.version}.tgz`);
   if (!existsSync(archive)) await run("npm", ["pack", `${name}@${locked.version}`], { cwd: work });
   const digest = createHash("sha512")
     .update(await readFile(archive))
@@ -66,7 +76,7 @@ async function fetchRuntime(machine: Architecture, work: string): Promise<string
     await rm(archive);
     throw new Error(`Cannot use ${name} ${locked.version}: its checksum does not match package-lock.json`);
   }
-  const directory = join(work, name);
+  const directory = join(work, stem);
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory);
   await run("tar", ["-xzf", archive, "-C", directory, "--strip-components=1", "--no-same-owner"]);

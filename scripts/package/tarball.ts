@@ -36,6 +36,6 @@ export async function buildTarball(options: TarballOptions): Promise<string> {
     file("THIRD-PARTY-LICENSES", Buffer.from(await thirdPartyLicenses(options))),
   ];
   const path = join(outDir, `${top}.tar.gz`);
-  await writeFile(path, gzipSync(createTar(entries, epoch), { level: isCompressed ? 6 : 0 }));
+  await writeFile(path, gzipSync(await createTar(entries, epoch), { level: isCompressed ? 6 : 0 }));
   return path;
 }

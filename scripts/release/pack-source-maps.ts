@@ -4,10 +4,10 @@ import { gzipSync } from "node:zlib";
 import { createTar } from "../package/tar.ts";
 
 /** A tar.gz of the directory. @param epoch the time of its files, in seconds since 1970 */
-export function packSourceMaps(directory: string, epoch: number): Buffer {
+export async function packSourceMaps(directory: string, epoch: number): Promise<Buffer> {
   const entries = readdirSync(directory).map((name) => {
     const content = readFileSync(join(directory, name));
     return { kind: "file", path: `${basename(directory)}/${name}`, mode: 0o644, content } as const;
   });
-  return gzipSync(createTar(entries, epoch));
+  return gzipSync(await createTar(entries, epoch));
 }

@@ -11,7 +11,7 @@ import { createBackupEntry } from "../../src/admin/backup/backup-directory.ts";
 import { openCopyStore } from "../../src/admin/backup/copies.ts";
 import { partBytes } from "../../src/admin/backup/limits.ts";
 import { listCopies, toStem } from "../../src/admin/backup/list-copies.ts";
-import { signedHeaders } from "../../src/admin/backup/s3-signature.ts";
+import { signRequest } from "../../src/admin/backup/s3-signature.ts";
 import { findPoint } from "../../src/admin/restore/find-point.ts";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
@@ -56,7 +56,7 @@ async function startSeaweed(t: TestContext, bin: string): Promise<string> {
   const create = async (): Promise<boolean> => {
     assert.equal(weed.exitCode, null);
     const request = { method: "PUT", host, path: "/bucket", query: {}, headers: {}, body: Buffer.alloc(0) };
-    const headers = signedHeaders(request, { credentials, region: "us-east-1", now: new Date() });
+    const { headers } = signRequest(request, { credentials, region: "us-east-1", now: new Date() });
     return (await fetch(`http://${host}/bucket`, { method: "PUT", headers }).catch(() => undefined))?.ok === true;
   };
   await eventually("the bucket is created", create, { withinMs: 120_000 });

@@ -162,9 +162,7 @@ export class Copier {
     const { encryption, suffix } = round;
     const from = join(this.#options.directory, file);
     const { size } = await stat(from);
-    // Release 1.0 copied whole files instead of pieces, so a whole copy of the right size also counts.
-    if (reachesSize(copied, size) || this.#there.get(file + suffix) === (encryption?.encryptedSize(size) ?? size))
-      return;
+    if (reachesSize(copied, size)) return;
     const piece = await actAs(this.#options.owner, () => findNextPiece(from, { file, copied }));
     if (piece === undefined) return;
     const range = { start: parseOffset(piece.from), end: parseOffset(piece.to) - 1 };

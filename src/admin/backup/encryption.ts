@@ -66,7 +66,7 @@ export async function openEncryption(recipients: readonly string[]): Promise<Enc
 export async function openDecryption(identityFile: string): Promise<Decryption> {
   const decrypter = new (await import("age-encryption")).Decrypter();
   const lines = decodeFileText(await readFile(identityFile))
-    .text.split("\n")
+    .split("\n")
     .map((line) => line.trim());
   const keys = lines.filter((line) => line !== "" && !line.startsWith("#"));
   const invalid = new Error(`${identityFile} is not an identity file of age; expected lines of AGE-SECRET-KEY-...`);

@@ -16,7 +16,8 @@ type Profile = Readonly<Record<string, readonly unknown[] | undefined>>;
 
 /** @throws {Error} if the file is unreadable, accessible to all users, or lacks the profile or a key */
 export async function readS3Credentials(path: string, profile?: string): Promise<S3Credentials> {
-  const text = decodeFileText(await readFile(path)).text;
+  const text = decodeFileText(await readFile(path));
+  if (text.includes("\0")) throw new Error(`${path} contains zero bytes; save it as UTF-8`);
   if (((await stat(path)).mode & 0o007) !== 0) {
     throw new Error(`${path} is accessible to all users; run chmod o= ${path}`);
   }

@@ -1,5 +1,6 @@
 // Reads S3 responses, and decides by the rules of AWS's SDKs which errors are retried.
 import type { IncomingMessage } from "node:http";
+import { XMLParser } from "fast-xml-parser";
 import { responseBytesMax } from "./limits.ts";
 
 /** Errors that are retried whatever their status. */
@@ -13,7 +14,17 @@ const transientCodes = new Set([
   "ThrottlingException",
 ]);
 
-/** An error response. */
+/** The elements that are read, by the name of the root element. */
+export interface S3Document {
+  readonly Error?: { readonly Code?: string; readonly Message?: string; readonly Region?: string };
+  readonly ListBucketResult?: {
+    readonly Contents?: readonly { readonly Key?: string; readonly Size?: string }[];
+    readonly IsTruncated?: string;
+    readonly NextContinuationToken?: string;
+  };
+}
+
+/** An error response. Its message is, for example, `NoSuchBucket: The specified bucket does not exist`. */
 export class S3Error extends Error {
   override readonly name = "S3Error";
   readonly isTransient: boolean;
@@ -22,11 +33,11 @@ export class S3Error extends Error {
   /** The server's time, if the request was rejected because of clock skew. */
   readonly serverMs: number | undefined;
 
-  constructor({ statusCode: status = 0, headers }: IncomingMessage, xml: string) {
-    super(formatError(xml, status));
-    const code = findElement(xml, "Code");
+  constructor({ statusCode: status = 0, headers }: IncomingMessage, document: S3Document) {
+    const { Code: code = "", Message: message = "", Region = "" } = document.Error ?? {};
+    super([code, message].filter((part) => part !== "").join(": ") || `status ${status}`);
     this.isTransient = status >= 500 || [307, 408, 429].includes(status) || transientCodes.has(code);
-    const region = String(headers["x-amz-bucket-region"] ?? findElement(xml, "Region"));
+    const region = String(headers["x-amz-bucket-region"] ?? Region);
     // The region is validated because it may become part of a host name.
     this.region = /^[a-z0-9-]{1,63}$/.test(region) ? region : undefined;
     const serverMs = code === "RequestTimeTooSkewed" ? Date.parse(headers.date ?? "") : Number.NaN;
@@ -37,7 +48,7 @@ export class S3Error extends Error {
 /** @throws {S3Error} */
 export async function rejectFailure(response: IncomingMessage): Promise<void> {
   const { statusCode: status = 0 } = response;
-  if (status < 200 || status >= 300) throw new S3Error(response, await readBody(response));
+  if (status < 200 || status >= 300) throw new S3Error(response, parseDocument(await readBody(response)));
 }
 
 /**
@@ -60,26 +71,26 @@ export async function readBody(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-/** Formats an error response, for example as `NoSuchBucket: The specified bucket does not exist`. */
-function formatError(xml: string, status: number): string {
-  const parts = [findElement(xml, "Code"), findElement(xml, "Message")].filter((part) => part !== "");
-  return parts.length === 0 ? `status ${status}` : parts.join(": ");
+const parser = new XMLParser({
+  // Keys and tokens are text, even if they look like numbers or have spaces at their ends.
+  parseTagValue: false,
+  trimValues: false,
+  htmlEntities: true,
+  isArray: (name) => name === "Contents",
+});
+
+/** Empty if there is none. */
+export function findUploadId(document: S3Document): string {
+  const roots: readonly { readonly UploadId?: string }[] = Object.values(document);
+  return roots.at(-1)?.UploadId ?? "";
 }
 
-const entities = new Map<string, string>([
-  ["amp", "&"],
-  ["lt", "<"],
-  ["gt", ">"],
-  ["quot", '"'],
-  ["apos", "'"],
-]);
-
-/** The text of the first element with this name; empty if there is none. */
-export function findElement(xml: string, name: string): string {
-  const text = new RegExp(`<${name}(?: [^>]*)?>([^<]*)</${name}>`).exec(xml)?.[1] ?? "";
-  return text.replace(/&(#x?[0-9a-fA-F]+|\w+);/g, (whole, entity: string) => {
-    if (!entity.startsWith("#")) return entities.get(entity) ?? whole;
-    const digits = entity.slice(1);
-    return String.fromCodePoint(Number(digits.startsWith("x") ? `0${digits}` : digits));
-  });
+/** A body that is not complete XML, such as the error page of a proxy, has none of the elements. */
+export function parseDocument(xml: string): S3Document {
+  try {
+    // A slow response begins with spaces, which keep the connection open.
+    return parser.parse(xml.trim(), true);
+  } catch {
+    return {};
+  }
 }

@@ -13,8 +13,16 @@ import { createServiceAgent, type Environment, findHttpProxy } from "../../platf
 import { CertificateError, type TrustStore } from "../../platform/x509/index.ts";
 import type { Copy, CopyStore, NameRange } from "./copy-store.ts";
 import { attemptsMax, copyRetryMs, idleMsMax, partBytes, searchKeysMax } from "./limits.ts";
-import { findElement, hostInRegion, readBody, rejectFailure, S3Error } from "./s3-response.ts";
-import { encodePath, encodeQuery, type S3Credentials, signedHeaders } from "./s3-signature.ts";
+import {
+  findUploadId,
+  hostInRegion,
+  parseDocument,
+  readBody,
+  rejectFailure,
+  type S3Document,
+  S3Error,
+} from "./s3-response.ts";
+import { type S3Credentials, signRequest } from "./s3-signature.ts";
 
 interface S3Target {
   /** `https://HOST/BUCKET/PREFIX` */
@@ -43,7 +51,7 @@ interface S3Request {
 }
 
 interface S3Response {
-  readonly text: string;
+  readonly document: S3Document;
   readonly etag: string;
 }
 
@@ -84,20 +92,19 @@ export class S3Store implements CopyStore {
         delimiter: "/",
         ...(token === undefined ? start : { "continuation-token": token }),
       };
-      const { text } = await this.#request({ method: "GET", query });
-      if (!/<ListBucketResult[\s>].*<\/ListBucketResult>/s.test(text)) {
+      const listing = (await this.#request({ method: "GET", query })).document.ListBucketResult;
+      if (listing === undefined) {
         throw new Error(
           `${this.place}: the response is not the listing of a bucket; expected a URL of the form https://HOST/BUCKET/PREFIX, without the bucket in HOST`,
         );
       }
-      for (const [, content = ""] of text.matchAll(/<Contents>(.*?)<\/Contents>/gs)) {
-        const key = findElement(content, "Key");
+      for (const { Key: key = "", Size } of listing.Contents ?? []) {
         const name = key.slice(this.#prefix.length);
         if (!key.startsWith(prefix) || name.includes("/") || name <= after) continue;
-        if (!visit({ name, sizeBytes: Number(findElement(content, "Size")) })) return;
+        if (!visit({ name, sizeBytes: Number(Size) })) return;
       }
-      if (findElement(text, "IsTruncated") !== "true") return;
-      const next = findElement(text, "NextContinuationToken");
+      if (listing.IsTruncated !== "true") return;
+      const next = listing.NextContinuationToken ?? "";
       if (next === "" || next === token) {
         throw new Error(
           `${this.place}: the list is truncated without a new continuation token; ListObjectsV2 is needed`,
@@ -145,7 +152,7 @@ export class S3Store implements CopyStore {
     { size, read }: { readonly size: number; read(from: number): Promise<Buffer> },
   ): Promise<void> {
     const begun = await this.#request({ method: "POST", key, query: { uploads: "" } });
-    const uploadId = findElement(begun.text, "UploadId");
+    const uploadId = findUploadId(begun.document);
     if (uploadId === "") throw new Error(`${this.place}: the response to a multipart upload has no UploadId`);
     try {
       const parts: string[] = [];
@@ -177,10 +184,10 @@ export class S3Store implements CopyStore {
     return this.#withRetries(async () => {
       const response = await this.#send(request);
       await rejectFailure(response);
-      const text = await readBody(response);
+      const document = parseDocument(await readBody(response));
       // The completion of an upload can still fail after status 200 was sent.
-      if (text.includes("<Error>")) throw new S3Error(response, text);
-      return { text, etag: response.headers.etag ?? "" };
+      if (document.Error !== undefined) throw new S3Error(response, document);
+      return { document, etag: response.headers.etag ?? "" };
     });
   }
 
@@ -220,15 +227,15 @@ export class S3Store implements CopyStore {
   #send({ method, key = "", query = {}, body = Buffer.alloc(0) }: S3Request) {
     const { trust, credentials, isVirtualHost, region, url } = this.#target;
     const host = isVirtualHost ? `${this.#bucket}.${url.host}` : url.host;
-    const path = encodePath(isVirtualHost ? `/${key}` : `/${this.#bucket}/${key}`);
-    // Buckets with Object Lock require the checksum. Proxies drop a length of 0, so the length is not signed.
-    const checksum = body.length > 0 || method === "PUT" ? createHash("md5").update(body).digest("base64") : undefined;
-    const headers = signedHeaders(
-      { method, host, path, query, headers: checksum === undefined ? {} : { "content-md5": checksum }, body },
+    const resource = isVirtualHost ? `/${key}` : `/${this.#bucket}/${key}`;
+    const hasBody = body.length > 0 || method === "PUT";
+    // Buckets with Object Lock require the checksum.
+    const checksum = createHash("md5").update(body).digest("base64");
+    const content = hasBody ? { "content-md5": checksum, "content-type": "application/octet-stream" } : {};
+    const { path, headers } = signRequest(
+      { method, host, path: resource, query, headers: content, body },
       { credentials, region, now: new Date(Date.now() + this.#skewMs) },
     );
-    if (method === "PUT" || method === "POST") headers["content-length"] = String(body.length);
-    const search = encodeQuery(query);
     this.#agent ??= createServiceAgent(url, {
       trust,
       proxy: findHttpProxy(new URL(`${url.protocol}//${host}`), this.#env),
@@ -242,7 +249,7 @@ export class S3Store implements CopyStore {
       ...(this.#lookup === undefined ? {} : { lookup: this.#lookup }),
       host: isVirtualHost ? `${this.#bucket}.${url.hostname}` : unbracketHost(url.hostname),
       port: url.port || (url.protocol === "https:" ? 443 : 80),
-      path: search === "" ? path : `${path}?${search}`,
+      path,
     };
     return new Promise<IncomingMessage>((resolve, reject) => {
       const request = httpRequest(options);

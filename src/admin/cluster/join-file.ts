@@ -4,7 +4,7 @@
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { errorMessage } from "../../platform/base/index.ts";
-import { decodeFileText } from "../../platform/config/index.ts";
+import { decodeFileText, isMisdecoded } from "../../platform/config/index.ts";
 import { type MovedPeers, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { filesIn } from "../certs/holder-files.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
@@ -31,9 +31,9 @@ export interface JoinFile {
   readonly peerUrls: readonly string[];
   /** Empty if the machine needs no certificates or must already have them. */
   readonly certificates: EmbeddedFiles;
-  /** The admin and backup identities. They are not in `certificates`, where earlier releases reject unknown names. */
+  /** The admin and backup identities. */
   readonly identities?: EmbeddedFiles;
-  /** The settings that the operator has chosen for the member that wrote the file. Release 1.0 ignores them. */
+  /** The settings that the operator has chosen for the member that wrote the file. */
   readonly settings?: PortableSettings;
   /** Whether the machine may hold data of the abandoned cluster, which is then moved aside. */
   readonly replacesData: boolean;
@@ -43,7 +43,7 @@ export interface JoinFile {
   readonly moved?: MovedPeers;
 }
 
-/** The join file of a proxy. It has its own format number, so that earlier releases do not set up a member from it. */
+/** The join file of a proxy. It has a format number of its own. */
 export interface ProxyJoinFile {
   readonly format: 2;
   readonly name: string;
@@ -54,7 +54,7 @@ export interface ProxyJoinFile {
   /** Client URLs of the members. */
   readonly endpoints: readonly string[];
   readonly isReadonly: boolean;
-  /** Acts like `init --recommended`. Releases up to 1.2 ignore it. */
+  /** Acts like `init --recommended`. */
   readonly isRecommended?: boolean;
   /** Empty without TLS. */
   readonly certificates: EmbeddedFiles;
@@ -96,8 +96,8 @@ export async function readJoinFile(path: string): Promise<AnyJoinFile> {
     throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
   const wrong = (reason: string) => invalidArgument(`${path} is not a join file written by etcdctl cluster: ${reason}`);
-  const { text, isDamaged } = decodeFileText(bytes);
-  if (isDamaged) throw wrong("it is not UTF-8");
+  const text = decodeFileText(bytes);
+  if (isMisdecoded(text)) throw wrong("it is not UTF-8");
   let file: AnyJoinFile;
   try {
     file = JSON.parse(text) as AnyJoinFile;

@@ -1,5 +1,6 @@
 // Reads and changes the variables in a settings file, and leaves all its other lines as they are. Pure functions.
 
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { decodeFileText, scanAssignments } from "../../platform/config/index.ts";
 import { AdminError } from "../error.ts";
 
@@ -8,7 +9,7 @@ export type ConfValues = ReadonlyMap<string, string>;
 
 /** The last assignment of a variable wins, and an empty value means that it is not set. */
 export function parseConf(bytes: Buffer): ConfValues {
-  const all = new Map(scanAssignments(decodeFileText(bytes).text).map(({ name, value }) => [name, value]));
+  const all = new Map(scanAssignments(decodeFileText(bytes)).map(({ name, value }) => [name, value]));
   return new Map([...all].filter(([, value]) => value !== ""));
 }
 
@@ -19,10 +20,8 @@ export function parseConf(bytes: Buffer): ConfValues {
 export function editConf(before: Buffer, changes: ConfValues): Buffer {
   // The file is edited as latin1, one character per byte, which preserves comments in any encoding. UTF-16 is converted
   // and a byte-order mark is removed, because systemd reads neither UTF-16 nor a line with that mark.
-  const isUtf16 = before.includes(0);
-  const old = (isUtf16 ? Buffer.from(decodeFileText(before).text) : before)
-    .toString("latin1")
-    .replace(/^\xef\xbb\xbf/, "");
+  const isUtf16 = getBOMEncoding(before)?.startsWith("utf-16");
+  const old = (isUtf16 ? Buffer.from(decodeFileText(before)) : before).toString("latin1").replace(/^\xef\xbb\xbf/, "");
   const edited = [...changes].reduce(setVariable, old);
   const after = Buffer.from(edited, "latin1");
   const values = parseConf(after);

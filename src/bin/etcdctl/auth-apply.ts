@@ -16,7 +16,7 @@ export async function applyAuth(invocation: CliInvocation): Promise<void> {
   const bytes = await (path === "-" ? io.stdin.readAll() : readFile(path)).catch(({ message }: Error) => {
     throw ioFailure(`cannot read ${path}: ${message}`);
   });
-  const file = parseAuthFile(decodeFileText(bytes).text);
+  const file = parseAuthFile(decodeFileText(bytes));
   await withConnection(invocation, async ({ caller, options, clientOptions }) => {
     const { credentials } = clientOptions;
     const task = await planAuth(file, {

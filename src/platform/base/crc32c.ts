@@ -43,13 +43,13 @@ function toDataView(bytes: Uint8Array): DataView {
   return view;
 }
 
-type Update = (previous: number, bytes: Uint8Array) => number;
+type Update = (bytes: Uint8Array, previous: number) => number;
 
 /** For shorter inputs, the overhead of a native call exceeds the time that it saves. */
 const acceleratedBytesMin = 512;
 let accelerated: Update | undefined;
 
-/** Sets a faster function with the same results, for long inputs. */
+/** Sets a faster function with the same results, for long inputs. Short commands do not load one. */
 export function accelerateCrc32c(update: Update): void {
   accelerated = update;
 }
@@ -60,7 +60,7 @@ export function accelerateCrc32c(update: Update): void {
  */
 export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
   if (accelerated !== undefined && end - start >= acceleratedBytesMin) {
-    return accelerated(previous >>> 0, bytes.subarray(start, end));
+    return accelerated(bytes.subarray(start, end), previous >>> 0);
   }
   const words = toDataView(bytes);
   let crc = ~previous;

@@ -34,7 +34,7 @@ export interface MarkerFormat<Content> {
 }
 
 /**
- * The CRC-32C of a line in binary, with a space for 0 and a tab for 1. Releases up to 1.2 skip this as white space.
+ * The CRC-32C of a line in binary, with a space for 0 and a tab for 1. JSON takes it for white space.
  * They would reject an additional field, or copy its old value to their next version of the file.
  */
 function checksumOf(line: string): string {

@@ -27,7 +27,7 @@ export interface ProxyContact extends ProxyDescription {
   /** The proxy's address, including its port. */
   readonly remoteAddress: string;
   readonly agoMs: number;
-  /** The user in its verified certificate. It and `clones` are absent without one, and before release 1.2. */
+  /** The user in its verified certificate. It and `clones` are absent without one. */
   readonly hostUser?: string | null;
   /** The addresses of all proxies that use this machine's certificate, if there are several. */
   readonly clones?: readonly string[];

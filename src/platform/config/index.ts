@@ -5,7 +5,7 @@ export * from "./features.ts";
 export { findLeftoverSyntax } from "./leftovers.ts";
 export { listMemberFlags } from "./member-flags.ts";
 export * from "./plain-listeners.ts";
-export { decodeFileText, decodePasswordFile, replacementCharacter } from "./readers/file-text.ts";
+export { decodeFileText, decodePasswordFile, isMisdecoded, replacementCharacter } from "./readers/file-text.ts";
 export type { ConfigWarning } from "./readers/parsed-source.ts";
 export { scanAssignments } from "./readers/systemd-assignments.ts";
 export * from "./resolve.ts";

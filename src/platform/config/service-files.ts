@@ -17,7 +17,7 @@ export interface ServiceFile {
 }
 
 export function decodeServiceFile(path: string, bytes: Uint8Array): ServiceFile {
-  const { text } = decodeFileText(bytes);
+  const text = decodeFileText(bytes);
   if (bytes.includes(0)) return { path, text, systemdText: "" };
   const hasByteOrderMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
   return { path, text, ...(hasByteOrderMark && { systemdText: `\ufeff${text}` }) };

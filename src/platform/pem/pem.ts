@@ -1,6 +1,7 @@
 // The only PEM parser (RFC 7468). It finds the blocks that Go's encoding/pem finds, so a block that an operator has
 // disabled for upstream is disabled here: both markers are alone on their lines, and the data is valid base64. Unlike
 // Go, it also reads byte order marks, UTF-16 from Windows, and a file that is just DER.
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { decodeBase64 } from "../base/base64.ts";
 
 /** The contents of a file cannot be used for TLS; the message names the file and its setting. */
@@ -74,8 +75,7 @@ function scan(bytes: Buffer): { blocks: PemBlock[]; ignored: IgnoredBlock[] } {
 
 /** Splits a file into lines without trailing blanks or byte order marks, which concatenated files have on any line. */
 function splitLines(bytes: Buffer): string[] {
-  const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
-  const lines = bytes.toString(isUtf16 ? "utf16le" : "utf8").split(/\r?\n/);
+  const lines = legacyHookDecode(bytes).split(/\r?\n/);
   return lines.map((line) => line.replace(/^\ufeff|(?<![ \t])[ \t]+$/g, ""));
 }
 

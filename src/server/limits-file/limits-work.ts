@@ -22,7 +22,7 @@ const usersPerPart = 500;
 
 function* parts({ bytes, path }: LimitsFile): Generator<LimitsPart, LimitsPart> {
   try {
-    const { default: all, users } = readLimitsFile(decodeFileText(bytes).text, path);
+    const { default: all, users } = readLimitsFile(decodeFileText(bytes), path);
     yield { default: all };
     const entries = [...users];
     for (let from = 0; from < entries.length; from += usersPerPart) {

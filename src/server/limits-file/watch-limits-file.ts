@@ -35,7 +35,7 @@ export async function readLimits(path: string): Promise<LimitsTable> {
       return await readInThread({ bytes, path });
     }
     const { readLimitsFile } = await import("./read-limits-file.ts");
-    return readLimitsFile(decodeFileText(bytes).text, path);
+    return readLimitsFile(decodeFileText(bytes), path);
   } catch (error) {
     throw new Error("Cannot use --limits-file", { cause: error });
   }

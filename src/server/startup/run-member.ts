@@ -1,5 +1,5 @@
 import { channel } from "node:diagnostics_channel";
-import { applianceCommit, applianceVersion, type Clock } from "../../platform/base/index.ts";
+import { accelerateCrc32c, applianceCommit, applianceVersion, type Clock } from "../../platform/base/index.ts";
 import {
   ignoredLineWarnings,
   listFeatures,
@@ -20,7 +20,6 @@ import {
   SocketStore,
   SystemdNotify,
   stallCheckMsMax,
-  useHardwareCrc,
 } from "../../platform/host/index.ts";
 import { FullClusterError } from "../bootstrap/index.ts";
 import type { Member } from "../core/index.ts";
@@ -97,7 +96,7 @@ async function prepareProcess(resolution: RunResolution, deps: StartDeps) {
   const logger = log.logger("server/startup/run-member.ts");
   describeStart(resolution, logger);
   limitGarbage();
-  useHardwareCrc();
+  accelerateCrc32c((await import("@node-rs/crc32")).crc32c);
   if (settings.proxy !== "off") {
     const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };
     logger.warn("--proxy has no effect: the data directory holds a member", reason);

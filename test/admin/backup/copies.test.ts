@@ -11,7 +11,6 @@ import { fetchForRestore, listForRestore } from "../../../src/admin/backup/fetch
 import { interimBackupsMax, partBytes } from "../../../src/admin/backup/limits.ts";
 import type { RestoreTarget } from "../../../src/admin/backup/recorded.ts";
 import { S3Store } from "../../../src/admin/backup/s3.ts";
-import { signedHeaders } from "../../../src/admin/backup/s3-signature.ts";
 import { examineBackups } from "../../../src/admin/doctor/examine-backups.ts";
 import { findPoint } from "../../../src/admin/restore/find-point.ts";
 import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
@@ -59,30 +58,6 @@ test("a restore uses the local backups if the copies cannot be listed", async (t
   assert.equal(warnings.length, 0);
   assert.equal((await find({ ETCD_BACKUP_COPY_CREDENTIALS: await credentialsFile(t) })).revision, 5);
   assert.match(warnings.join(), /^only this machine's backups are used, .*SignatureDoesNotMatch/);
-});
-
-test("requests are signed as in AWS's example", () => {
-  // "Example: GET Object" of the S3 documentation of signature version 4.
-  const headers = signedHeaders(
-    {
-      method: "GET",
-      host: "examplebucket.s3.amazonaws.com",
-      path: "/test.txt",
-      query: {},
-      headers: { range: "bytes=0-9" },
-      body: Buffer.alloc(0),
-    },
-    {
-      credentials: {
-        accessKey: "AKIAIOSFODNN7EXAMPLE",
-        secretKey: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY",
-        sessionToken: undefined,
-      },
-      region: "us-east-1",
-      now: new Date("2013-05-24T00:00:00Z"),
-    },
-  );
-  assert.match(headers.authorization!, /Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41$/);
 });
 
 test("a backup is copied to a bucket, and fetched on a machine without backups", async (t) => {

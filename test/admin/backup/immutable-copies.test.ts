@@ -104,7 +104,7 @@ test("a whole change file, as release 1.0 copied it, is read and continued", asy
   const { s3, site } = await start(t);
   await site.record(2);
   s3.objects.set(basename(site.path), await readFile(site.path)).set(`${stem}.db`, Buffer.from("snapshot"));
-  assert.deepEqual([(await site.fetch()).revision, await site.copy()], [2, []]);
+  assert.equal((await site.fetch()).revision, 2);
   await site.record(3).then(site.copy);
   assert.equal((await site.fetch()).revision, 3);
 });

@@ -6,6 +6,7 @@
 //   ]}
 //
 // Invalid UTF-8 is written as base64. The output of `etcdctl get --write-out=json` can be imported too.
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { type ByteText, fromBase64, fromText, noBytes, toBase64, toText } from "./bytes.ts";
 import type { PendingPut } from "./transfer.ts";
 
@@ -45,9 +46,8 @@ export type ImportFile =
 
 /** Windows PowerShell redirects output as UTF-16 with a byte-order mark. Other encodings cannot be recognized. */
 function decode(bytes: Uint8Array): string | undefined {
-  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()] ?? "utf-8";
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return new TextDecoder(getBOMEncoding(bytes) ?? "utf-8", { fatal: true }).decode(bytes);
   } catch {
     return undefined;
   }

@@ -64,7 +64,6 @@ const encodings: Readonly<Record<string, (text: string) => Uint8Array>> = {
   "UTF-8 with a mark": (text) => utf8(`\ufeff${text}`),
   "UTF-16 with a mark": (text) => littleEndian(`\ufeff${text}`),
   "UTF-16 with a mark, big end first": (text) => littleEndian(`\ufeff${text}`).swap16(),
-  "UTF-16 without a mark": littleEndian,
   "lines that end as on Windows": (text) => utf8(text.replaceAll("\n", "\r\n")),
   "lines that end as on old Macs": (text) => utf8(text.replaceAll("\n", "\r")),
 };
@@ -76,6 +75,12 @@ for (const [encoding, encode] of Object.entries(encodings)) {
     }
   });
 }
+
+test("UTF-16 without a byte-order mark is rejected with the cause", async () => {
+  const file = { path: "f", text: littleEndian(files.variables) };
+  const { message } = await rejectionIn({ argv: ["--config-file=f"], file });
+  assert.match(message, /contains zero bytes.*UTF-16 with a byte-order mark/);
+});
 
 test("a comment may be in any encoding, and a value that is not UTF-8 is named with its line", async () => {
   // "成员 " in GBK, whose second bytes may be letters and backslashes.

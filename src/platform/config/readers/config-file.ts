@@ -1,7 +1,7 @@
 import { errorMessage } from "../../base/index.ts";
 import { ConfigError } from "../config-error.ts";
 import { redactValue } from "../settings.ts";
-import { decodeFileText, type FileText, replacementCharacter } from "./file-text.ts";
+import { decodeFileText, replacementCharacter } from "./file-text.ts";
 import type { GivenValue, ParsedSource } from "./parsed-source.ts";
 
 /** Largest configuration file, in bytes. Etcd's own sample with every setting is 6 KiB. */
@@ -29,9 +29,9 @@ export function configFileStyle(text: string): "yaml" | "environment" {
  * @throws {ConfigError} If the file cannot be read or is invalid.
  */
 export async function readConfigFile(named: GivenValue, readFile: ReadFile): Promise<ParsedSource> {
-  const { text, isDamaged } = await readText(named, readFile);
+  const text = await readText(named, readFile);
   const parsed = await readStyle(text, named.text);
-  if (isDamaged) rejectLostCharacters(parsed.givens);
+  rejectLostCharacters(parsed.givens);
   if (parsed.givens.length > 0) return parsed;
   const empty = { message: "the configuration file has no settings", fields: { file: named.text } };
   return { givens: [], warnings: [...parsed.warnings, empty] };
@@ -60,7 +60,7 @@ function rejectLostCharacters(givens: readonly GivenValue[]): void {
   });
 }
 
-async function readText(named: GivenValue, readFile: ReadFile): Promise<FileText> {
+async function readText(named: GivenValue, readFile: ReadFile): Promise<string> {
   const readError = (reason: string, allowed: string) =>
     new ConfigError({
       setting: "config-file",
@@ -80,5 +80,7 @@ async function readText(named: GivenValue, readFile: ReadFile): Promise<FileText
   if (bytes.length > configFileBytesMax) {
     throw readError(`it has ${bytes.length} bytes`, `at most ${configFileBytesMax} bytes`);
   }
-  return decodeFileText(bytes);
+  const text = decodeFileText(bytes);
+  if (text.includes("\0")) throw readError("it contains zero bytes", "UTF-8, or UTF-16 with a byte-order mark");
+  return text;
 }

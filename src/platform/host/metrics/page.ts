@@ -1,12 +1,12 @@
-// Renders /metrics. prom-client does the formatting, but the values come from the appliance's own instruments, which
-// cost less per request. Loading this file takes 30 ms, so it is imported lazily.
+// Renders /metrics. Prometheus's client does the formatting, but the values come from the appliance's own instruments,
+// which cost less per request. Loading this file takes 30 ms, so it is imported lazily.
 import {
   type Metric,
   Counter as PrintedCounter,
   Gauge as PrintedGauge,
   Histogram as PrintedHistogram,
   Registry,
-} from "prom-client";
+} from "@prometheus-io/client";
 import { type Counter, Family, type Gauge, Histogram } from "./instruments.ts";
 import type { MetricRow } from "./rows.ts";
 
@@ -57,24 +57,24 @@ function listSamples(name: string, entry: PageEntry): Sample[] {
   );
 }
 
-/** Creates a prom-client metric that reads its values from one of the appliance's instruments. */
-function printed(name: string, row: MetricRow, entry: PageEntry): Metric {
+/** Creates a metric of the library that reads its values from one of the appliance's instruments. */
+function printed(name: string, row: MetricRow, entry: PageEntry): Metric<string> {
   const configuration = { name, help: row.help, registers: [] };
   switch (row.type) {
     case "counter":
-      return new (class extends PrintedCounter {
+      return new (class extends PrintedCounter<string> {
         override async get() {
           return { ...(await super.get()), values: listSamples(name, entry) };
         }
       })(configuration);
     case "gauge":
-      return new (class extends PrintedGauge {
+      return new (class extends PrintedGauge<string> {
         override async get() {
           return { ...(await super.get()), values: listSamples(name, entry) };
         }
       })(configuration);
     case "histogram":
-      return new (class extends PrintedHistogram {
+      return new (class extends PrintedHistogram<string> {
         /** The registry calls this instead of `get` for histograms. */
         async getForPromString() {
           return { name, help: row.help, type: row.type, values: listSamples(name, entry) };
