@@ -7,7 +7,11 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const testdata = join(import.meta.dirname, "testdata");
 
-export const archives: readonly string[] = readdirSync(testdata);
+/** The samples of record-copies.ts. */
+export const copyArchives: readonly string[] = readdirSync(testdata).filter((name) => name.startsWith("copies-"));
+
+/** The samples of record.ts. */
+export const archives: readonly string[] = readdirSync(testdata).filter((name) => !copyArchives.includes(name));
 
 /** The samples with data format 1 or 2, which the first start migrates. */
 export const migratedArchives: readonly string[] = ["format-1.tar.gz", "format-2.tar.gz", "release-1.0.0.tar.gz"];
