@@ -18,7 +18,6 @@ const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("..
 const builtVersion = "3.7.5";
 const upstreamProgram =
   process.env.ETCD_UPSTREAM ??
-  process.env.ETCD_OFFICIAL ??
   [join(upstreamDirectory(builtVersion), "etcd")].find((path) => existsSync(path)) ??
   // Path in Debian's packages.
   "/usr/bin/etcd";

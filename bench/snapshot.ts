@@ -13,7 +13,7 @@ import type { Measured } from "./measured.ts";
 import { largePutMessage, paths, putMessage } from "./messages.ts";
 import type { Server } from "./servers.ts";
 
-export const upstreamEtcdctl = process.env.ETCDCTL_OFFICIAL ?? "/usr/bin/etcdctl";
+export const upstreamEtcdctl = "/usr/bin/etcdctl";
 /** Number of values of 10 KB: 1 GB. */
 const largeKeys = 100_000;
 const memoryDirectory = "/dev/shm";

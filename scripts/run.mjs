@@ -157,14 +157,12 @@ switch (task) {
     step(node, ["test/sim/replicas/run.ts", ...args]);
     break;
   case "sim:mutants":
-  case "sim:mistakes": // alias
     step(node, ["scripts/sim-mutants.ts", ...args]);
     break;
   case "crash-states":
     step(node, ["test/store/crash-states/run.ts", ...args]);
     break;
   case "upstream":
-  case "official": // alias
     step(node, ["scripts/upstream-versions.ts", ...args]);
     break;
   case "mixed-versions":

@@ -50,7 +50,6 @@ test("the appliance runs on any other data, for an import, and for what is not a
     { env, yaml: "data-dir: own" },
     { env: { ...env, ETCD_CONFIG_FILE: "missing" } },
     { env: { ...env, ETCD_IMPORT_UPSTREAM_DATA: "True" } },
-    { env: { ...env, ETCD_IMPORT_OFFICIAL_DATA: "1" } },
     { env: { ...env, SETTINGS_FILES: "/etc/etcd/etcd.conf" } },
     { yaml: "data-dir: up\nimport-upstream-data: true\n" },
     ...["--import-upstream-data", "--check-config=json", "--version", "grpc-proxy"].map((arg) => ({

@@ -17,7 +17,7 @@ const outsideBase = /^docs\/|^[^/]*\.md$|\.test\.ts$|^test\/(appliance|previous-
  * such as DURABILITY_ROUNDS, could make it test less than its record says.
  */
 const passedVariables = new RegExp(
-  "^(PATH|HOME|TMPDIR|LANG|CI|TEST_SEED|XDG_CACHE_HOME|ETCD_(UPSTREAM|OFFICIAL)_CACHE|JAVA_HOME|PYENV_ROOT" +
+  "^(PATH|HOME|TMPDIR|LANG|CI|TEST_SEED|XDG_CACHE_HOME|ETCD_UPSTREAM_CACHE|JAVA_HOME|PYENV_ROOT" +
     "|GO(ROOT|PATH|PROXY|FLAGS|SUMDB|NOSUMDB|PRIVATE|TOOLCHAIN|CACHE|MODCACHE)|(PIP|MAVEN|MAMBA|CONDA)_\\w+" +
     "|(HTTPS?|NO)_PROXY|npm_config_(registry|proxy|https_proxy|noproxy|cafile)" +
     "|SSL_CERT_(FILE|DIR)|NODE_EXTRA_CA_CERTS|(CURL|REQUESTS)_CA_BUNDLE|GIT_SSL_CAINFO)$",

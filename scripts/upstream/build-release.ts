@@ -11,21 +11,8 @@ import { cacheDirectory, moveIntoCache } from "./build-upstream.ts";
 const root = process.env.APPLIANCE_HISTORY ?? join(import.meta.dirname, "../..");
 const run = promisify(execFile);
 
-/** Release 1.0.0, the last one with data format 2. */
-export const lastFormat2Commit = "eaf18094";
-
-/** Release 1.1.0, the first one with data format 3. */
-export const firstFormat3Commit = "8129790e";
-
-/** Release 1.3.0, with which the benchmark compares. */
-export const previousReleaseCommit = "288deb66";
-
-/** Oldest first. `minor` is that of the etcd version which the release reports. */
-export const releases = [
-  { commit: "64ca7fa", minor: 5 },
-  { commit: "fc7e11d0", minor: 7 },
-  { commit: lastFormat2Commit, minor: 7 },
-] as const;
+/** Release 1.4.0, the only one from which a running cluster is upgraded. */
+export const previousReleaseCommit = "5e8b66cf";
 
 /**
  * Returns the path of the release's `etcd`. The first call installs its dependencies and builds it, which takes about a

@@ -11,10 +11,10 @@ const programs = { etcd: "server/v3", etcdctl: "etcdctl/v3", etcdutl: "etcdutl/v
 /** Concurrent compilers: few enough that a small machine stays usable. */
 const compilersMax = 2;
 
-/** Directory for the Go programs: ETCD_UPSTREAM_CACHE (or ETCD_OFFICIAL_CACHE), or a directory of the user's cache. */
+/** Directory for the Go programs: ETCD_UPSTREAM_CACHE, or a directory of the user's cache. */
 export function cacheDirectory(): string {
-  const { ETCD_UPSTREAM_CACHE, ETCD_OFFICIAL_CACHE, XDG_CACHE_HOME: cache = join(homedir(), ".cache") } = process.env;
-  return ETCD_UPSTREAM_CACHE ?? ETCD_OFFICIAL_CACHE ?? join(cache, "etcd-appliance", "upstream");
+  const { ETCD_UPSTREAM_CACHE, XDG_CACHE_HOME: cache = join(homedir(), ".cache") } = process.env;
+  return ETCD_UPSTREAM_CACHE ?? join(cache, "etcd-appliance", "upstream");
 }
 
 /** The programs of a version (`3.6.16`) are here once they are built. */

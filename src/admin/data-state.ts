@@ -1,7 +1,6 @@
 import {
   dataDirLockName,
   inspectDataDir,
-  isImportUnfinished,
   isReplacementUnfinished,
   type MemberLocation,
   memberPaths,
@@ -9,13 +8,14 @@ import {
 import { isFileLocked } from "../store/datadir/index.ts";
 import { AdminError } from "./error.ts";
 
-/** "unfinished" is an import or a restore that the next start completes. */
+/** "unfinished" is an interrupted import or restore. The next start completes it, or says what to do. */
 type DataState = "empty" | "proxy" | "member" | "unfinished" | "upstream" | "upstream in use";
 
 export async function inspectData({ dataDir }: MemberLocation): Promise<DataState> {
-  const { holds } = await inspectDataDir(dataDir, { lockName: dataDirLockName, applianceStore: "member/store" }).catch(
-    ({ message }: Error) => Promise.reject(new AdminError(message)),
-  );
+  const { holds, notice } = await inspectDataDir(dataDir, {
+    lockName: dataDirLockName,
+    applianceStore: "member/store",
+  }).catch(({ message }: Error) => Promise.reject(new AdminError(message)));
   if (holds === "upstream") return (await isFileLocked(memberPaths(dataDir).upstreamStore)) ? "upstream in use" : holds;
-  return (await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir)) ? "unfinished" : holds;
+  return notice !== undefined || (await isReplacementUnfinished(dataDir)) ? "unfinished" : holds;
 }

@@ -87,7 +87,7 @@ export async function queryUpstreamVersion(tls: PeerTls | undefined, peerUrl: st
   return versions.appliance === undefined ? versions.etcdserver : undefined;
 }
 
-/** Undefined for upstream etcd and releases before 1.2. @throws {Error} if no URL responds */
+/** Undefined for upstream etcd. @throws {Error} if no URL responds */
 export async function queryTlsReport(
   tls: PeerTls | undefined,
   peerUrls: readonly string[],

@@ -3,7 +3,7 @@ import { MessageType } from "./types.ts";
 
 /**
  * Heartbeats carry the commit index, capped at the follower's match index, and the context of a pending read. `reject`
- * tells a follower that it has committed entries beyond the leader's log. Upstream and release 1.3 ignore that field.
+ * tells a follower that it has committed entries beyond the leader's log. Upstream ignores that field.
  */
 export function broadcastHeartbeat(core: Core, leader: LeaderState, context: Buffer | undefined): void {
   let replicated = core.log.committed;

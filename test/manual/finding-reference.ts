@@ -120,7 +120,7 @@ ${formatRemedies(doctorCatalog, doctorMeanings)}
 
 A member reports \`setting-differs\` if most reachable members do not share its value. The compared settings are the
 quota, the heartbeat interval, the election timeout, automatic compaction, and the limits on request size, transaction
-operations and learners. Members of upstream etcd and of release 1.0 take part only with their clocks.
+operations and learners. Members of upstream etcd take part only with their clocks.
 
 ## Certificates, in both commands
 

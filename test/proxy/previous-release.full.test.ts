@@ -1,7 +1,7 @@
 // Hosts and members are upgraded in any order.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { buildRelease, firstFormat3Commit } from "../../scripts/upstream/build-release.ts";
+import { buildRelease, previousReleaseCommit } from "../../scripts/upstream/build-release.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/cluster/eventually.ts";
@@ -11,7 +11,7 @@ import { EtcdClient } from "../support/etcd-client.ts";
 import { SteadyLease, SteadyWatch } from "./reverse/support/steady-watch.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
-const program = await buildRelease(firstFormat3Commit);
+const program = await buildRelease(previousReleaseCommit);
 const key = Buffer.from("key");
 
 /** Two identical watches and a lease, whose streams must never end. */
@@ -39,7 +39,7 @@ async function connect(t: TestContext, { kind, endpoint, process }: RunningProxy
   return { id, check };
 }
 
-test("old and new proxies keep watches and leases while members of 1.1 crash, are upgraded and are downgraded", async (t) => {
+test("old and new proxies keep watches and leases while members of the previous release crash, are upgraded and are downgraded", async (t) => {
   const cluster = await Cluster.start({ members: Array(3).fill({ kind: "appliance", program }) });
   t.after(() => cluster.dispose());
   const memberUrls = cluster.members.map(({ clientUrl }) => clientUrl);

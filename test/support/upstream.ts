@@ -1,7 +1,7 @@
 // Upstream programs that tests compare with. Where one is missing its tests are reported as skipped, by name; in CI
 // they fail instead, because there .ci/run installs all of them.
 //
-// ETCD_UPSTREAM (or ETCD_OFFICIAL) names another etcd than Debian's, with etcdctl beside it, as `npm run upstream`
+// ETCD_UPSTREAM names another etcd than Debian's, with etcdctl beside it, as `npm run upstream`
 // builds them.
 import { type ChildProcess, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -22,7 +22,7 @@ interface UpstreamProgram {
   readonly probe?: readonly string[];
 }
 
-export const upstreamEtcd = process.env.ETCD_UPSTREAM ?? process.env.ETCD_OFFICIAL ?? "/usr/bin/etcd";
+export const upstreamEtcd = process.env.ETCD_UPSTREAM ?? "/usr/bin/etcd";
 export const upstreamEtcdctl = join(dirname(upstreamEtcd), "etcdctl");
 const etcdutl = join(dirname(upstreamEtcd), "etcdutl");
 /** The tool that inspects and restores snapshot files: etcdctl until 3.5, and with 3.6 etcdutl only. */

@@ -50,7 +50,7 @@ export interface CaState {
   readonly step?: number;
   /** The issued certificates, newest first. */
   readonly issued: readonly Issued[];
-  /** Records that have left `issued`: see `sortByExpiry`. Releases up to 1.2 ignore them. */
+  /** Records that have left `issued`: see `sortByExpiry`. */
   readonly expired?: readonly Issued[];
   /** The time of revocation by machine ID. It also applies to certificates that become known later. */
   readonly revokedMachines?: Readonly<Record<string, string>>;

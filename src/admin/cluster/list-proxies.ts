@@ -13,7 +13,7 @@ import { getPeerTls, queryPeer } from "../peer-queries.ts";
 /** A running proxy has a stream at every member or polls it each second, and reconnects within a few seconds. */
 const connectedMs = 10_000;
 
-/** A field is null if it is unknown: members forget proxies on restart, and proxies of release 1.0 report nothing. */
+/** A field is null if it is unknown, because members forget proxies on restart. */
 export interface ListedProxy {
   readonly name: string;
   readonly address: string | null;
@@ -30,7 +30,7 @@ export interface ListedProxy {
 export interface ProxyList {
   /** Sorted by name, without revoked proxies. */
   readonly proxies: readonly ListedProxy[];
-  /** Members that are down, that this machine may not query, or that run upstream etcd or release 1.0. */
+  /** Members that are down, that this machine may not query, or that run upstream etcd. */
   readonly unreported: readonly string[];
 }
 

@@ -66,8 +66,7 @@ export async function queryListeners(members: readonly MemberReport[], tls: Peer
     const report = await queryTlsReport(tls, member.peerUrls).catch(({ message }: Error) => {
       throw new AdminError(`${member.shown} does not respond at its peer URL ${message}`);
     });
-    if (report === undefined)
-      throw new AdminError(`${member.shown} must run release 1.2 of the appliance, or a later one`);
+    if (report === undefined) throw new AdminError(`${member.shown} must run the appliance`);
     moving.push({ ...member, ...report });
   }
   return moving;

@@ -83,7 +83,7 @@ export async function importIfStopped(options: ImportOptions): Promise<string> {
   const { dataDir } = settings;
   const state = await inspectData(settings);
   if (state === "unfinished")
-    return `an import or restore into ${dataDir} was interrupted; etcd completes it on startup`;
+    return `an import or restore into ${dataDir} was interrupted; the next start of etcd completes it, or says what to do`;
   if (state === "upstream in use") {
     return `upstream etcd is still running on ${dataDir}. To convert it, on one member at a time: ${convertCommand}`;
   }

@@ -3,7 +3,6 @@ import { ClientError, type FailedAttempt, formatUpstreamError, parseEndpoint } f
 import {
   type ConditionReport,
   conditionsPath,
-  createCondition,
   etcdErrors,
   listDataConditions,
   StatusCode,
@@ -129,10 +128,7 @@ async function fetchConditions(get: Get): Promise<Reported> {
   if (status === 200) return { ...parseReport(JSON.parse(text)), allowsAnyOrigin };
   // A member that is out of service reports only the state of its data.
   const integrity = await get("/appliance/integrity");
-  if (integrity.status === 200) return { conditions: listDataConditions("", JSON.parse(integrity.text)) };
-  // Release 1.0 shows a full disk only here. Upstream etcd has no such check.
-  const isFull = (await get("/readyz/disk_writable")).text.startsWith("[-]disk_writable");
-  return { conditions: isFull ? [createCondition("disk-full", "")] : [] };
+  return { conditions: integrity.status === 200 ? listDataConditions("", JSON.parse(integrity.text)) : [] };
 }
 
 function parseReport(report: ConditionReport): Reported {

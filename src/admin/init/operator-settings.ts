@@ -2,7 +2,6 @@
 // rewritten, and go with the cluster to new machines. Pure functions.
 
 import { formatHostPort } from "../../platform/address/index.ts";
-import { expandSize } from "../../platform/base/index.ts";
 import { type RunResolution, type Settings, settingByVariable, toVariableName } from "../../platform/config/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
@@ -51,8 +50,6 @@ export function listPortableSettings({ provenance, settings }: RunResolution): P
       const variable = toVariableName(flag);
       const isPortable = settingByVariable.has(variable) && isChosen(variable) && !local.test(variable);
       if (source.kind === "default" || !isPortable) return [];
-      // The other machine may run release 1.2, which rejects units.
-      if (variable.endsWith("_BYTES")) return [[variable, expandSize(given)]];
       return [[variable, variable.startsWith("ETCD_LISTEN_") ? generalize(given) : given]];
     }),
   );

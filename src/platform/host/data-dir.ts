@@ -13,6 +13,8 @@ export const dataDirMode = 0o700;
 const knownNames: ReadonlySet<string> = new Set(["member", "proxy", "fixtures", "lost+found"]);
 /** Files created by importing the data of upstream etcd or by a restore, including the kept originals. */
 const importName = /^(imported(\.partial)?|REPLACING|(member|proxy)\.(official|before|removed)-.*)$/;
+/** The directory in which an import builds the new member. */
+export const importedName = "imported";
 /** The maximum number of unknown entries that a report lists. */
 const foreignNamesMax = 32;
 
@@ -111,10 +113,14 @@ function formatNotice(
   if (holds === "upstream") {
     return `${dataDir} holds a member of upstream etcd: its key space is ${join(dataDir, "member/snap/db")}`;
   }
-  const aside = names.filter((name) => name.startsWith("member.before-")).sort();
-  if (holds !== "empty" || aside.length === 0) return undefined;
   // The data was put aside on purpose, or a new disk has been mounted.
-  if (names.some((name) => name === "member" || name.startsWith("member.removed-"))) return undefined;
+  const isCleared = names.some((name) => name === "member" || name.startsWith("member.removed-"));
+  if (holds !== "empty" || isCleared) return undefined;
+  if (names.includes(importedName)) {
+    return `${dataDir} has no member, but ${importedName}: an import by release 1.0 was interrupted. Start release 1.4 on it once, which completes the import`;
+  }
+  const aside = names.filter((name) => name.startsWith("member.before-")).sort();
+  if (aside.length === 0) return undefined;
   return `${dataDir} has no member, but ${aside.at(-1)}: a restore was interrupted. Run etcdctl restore again, or rename that directory to member`;
 }
 

@@ -31,14 +31,6 @@ interface Progress {
   rejection?: string | undefined;
 }
 
-/**
- * The receiver of a copy responds with the machines that it knows to be revoked. A receiver of release 1.0 may accept a
- * connection from a revoked machine. That machine then learns from the response that it is revoked, and stops.
- */
-export interface MergeResponse {
-  readonly revokedMachines: Readonly<Record<string, string>>;
-}
-
 export class CaReplicator {
   readonly #deps: ReplicatorDeps;
   #progress = new Map<bigint, Progress>();
@@ -67,11 +59,7 @@ export class CaReplicator {
     const [digest, { state }] = [ca.digest, ca.last!];
     progress.state = { kind: "sending" };
     try {
-      const response = await sendSharedCa(this.#deps, peer, { digest, format: () => JSON.stringify(state) });
-      if (response !== undefined) {
-        const { revokedMachines } = JSON.parse(response) as MergeResponse;
-        await ca.use((own) => own.merge({ ...own.state, revokedMachines }));
-      }
+      await sendSharedCa(this.#deps, peer, { digest, format: () => JSON.stringify(state) });
       progress.state = { kind: "sent", digest, nextMs: clock.monotonicMs() + compareIntervalMs };
       progress.rejection = undefined;
     } catch (error) {

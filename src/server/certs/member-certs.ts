@@ -14,7 +14,7 @@ import type { HttpHandler } from "../../wire/http/index.ts";
 import type { Member } from "../core/index.ts";
 import { peerDialer, type SharedCaHandler } from "../peer/index.ts";
 import type { MemberTls } from "../service/index.ts";
-import { CaReplicator, type MergeResponse } from "./ca-replicator.ts";
+import { CaReplicator } from "./ca-replicator.ts";
 import { serveProxyCertificates } from "./certify-proxy.ts";
 import { obstacleGraceMs, pollIntervalMs, retryMaxMs, retryMinMs } from "./limits.ts";
 import { LocalCa } from "./local-ca.ts";
@@ -76,11 +76,10 @@ export class MemberCerts {
     this.#host = host;
     this.#ca = ca;
     this.#deps = deps;
-    const merge = async (copy: string): Promise<string> => {
+    const merge = async (copy: string): Promise<void> => {
       const path = await ca.merge(copy);
       if (path !== undefined) deps.logger.warn("took the cluster's CA, and kept the previous one aside", { path });
       this.#isChanged = true;
-      return JSON.stringify({ revokedMachines: ca.last!.state.revokedMachines ?? {} } satisfies MergeResponse);
     };
     this.sharedCa = deps.isForMembersOnly ? { digest: () => ca.digest, merge } : undefined;
     this.proxyCertificates = serveProxyCertificates({ ...deps, ca, hasLeader: () => this.#hasLeader });

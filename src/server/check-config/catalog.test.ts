@@ -9,7 +9,7 @@ const codes = `
   bootstrap-join-alone bootstrap-new bootstrap-proxy bootstrap-single certificate-expired certificate-expiring
   certificate-host-mismatch certificate-not-yet-valid certificate-valid clock-behind-data clock-implausible clock-ok
   data-dir-conflict data-dir-damaged data-dir-empty data-dir-for-proxy
-  data-dir-foreign-files data-dir-import-pending data-dir-import-unfinished
+  data-dir-foreign-files data-dir-import-pending
   data-dir-member data-dir-missing
   data-dir-needs-repair data-dir-permissive data-dir-proxy data-dir-restore-unfinished
   data-dir-unreadable data-dir-unusable data-dir-upstream

@@ -235,11 +235,6 @@ export const checkConfigCatalog = {
     severity: "fine",
     text: `${p.path} holds upstream etcd's data, which will be imported`,
   }),
-  "data-dir-import-unfinished": (p: { path: string }) => ({
-    severity: "note",
-    text: `an import of upstream etcd's data in ${p.path} was interrupted`,
-    remedy: "no action is needed: the next start completes it",
-  }),
   "data-dir-restore-unfinished": (p: { message: string }) => ({
     severity: "problem",
     text: p.message,

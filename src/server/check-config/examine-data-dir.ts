@@ -10,7 +10,6 @@ import {
   findAccessError,
   findStoreDisk,
   inspectDataDir,
-  isImportUnfinished,
   isPinned,
   listPinned,
   memberPaths,
@@ -58,9 +57,7 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
   );
   const importOn = settings.importUpstreamData || (report.holds === "upstream" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn, wantsProxy }));
-  if (await isImportUnfinished(dataDir).catch(() => false)) {
-    findings.push(finding("data-dir-import-unfinished", about, { path: dataDir }));
-  } else if (report.holds === "empty" && report.notice !== undefined && !wantsProxy) {
+  if (report.holds === "empty" && report.notice !== undefined && !wantsProxy) {
     findings.push(finding("data-dir-restore-unfinished", about, { message: report.notice }));
   }
   const isProxy = report.holds === "proxy" || (report.holds === "empty" && wantsProxy);

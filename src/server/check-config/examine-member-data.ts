@@ -2,7 +2,6 @@ import { errorMessage, type Finding, withReadRetries } from "../../platform/base
 import type { Settings } from "../../platform/config/index.ts";
 import {
   hostDisk,
-  isImportUnfinished,
   isReplacementUnfinished,
   keepAliveDuring,
   memberPaths,
@@ -29,7 +28,7 @@ export async function examineMemberData(settings: Settings, isRunning: boolean):
   }));
   try {
     // A start first puts other data into place.
-    if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) return [];
+    if (await isReplacementUnfinished(dataDir)) return [];
     const preview = await keepAliveDuring(
       isRunning ? previewRestart(place) : previewStart({ ...place, name, expected, isAutomatic, forcedBy }),
     );

@@ -63,7 +63,7 @@ export interface PeerQueries {
   version(id: bigint): Promise<PeerVersions>;
   /** Renews a lease on the leader; returns its TTL in seconds. */
   renewLease(id: bigint, leaseId: bigint, signal?: AbortSignal): Promise<bigint>;
-  /** Returns undefined if the leader runs upstream etcd or a release before 1.2. */
+  /** Returns undefined if the leader runs upstream etcd. */
   renewLeases(id: bigint, leaseIds: readonly bigint[], signal?: AbortSignal): Promise<BatchedTtl[] | undefined>;
   leaseTimeToLive(
     id: bigint,
@@ -133,7 +133,7 @@ export interface DataReport {
   readonly snapshot?: string | undefined;
 }
 
-/** "silent" means that the member is down or has no quorum, and "unsupported" that it is upstream or release 1.0. */
+/** "silent" means that the member is down or has no quorum, and "unsupported" that it runs upstream etcd. */
 export type DataResponse = DataReport | "repairing" | "silent" | "unsupported";
 
 export interface EntryPosition {
@@ -164,7 +164,7 @@ export interface DataPosition {
   readonly canRaise?: boolean;
 }
 
-/** "unsupported" means that the member runs upstream etcd or a release before 1.2. */
+/** "unsupported" means that the member runs upstream etcd. */
 export type PositionResponse = DataPosition | "silent" | "unsupported";
 
 /** A member's state, available even without a quorum. Identifiers are hex. */
@@ -260,7 +260,7 @@ export interface PeerProbe {
    * cannot explain is counted.
    */
   readonly aheadMs: number;
-  /** Values that should be equal on all members, by name. Upstream etcd and release 1.0 report none. */
+  /** Values that should be equal on all members, by name. Upstream etcd reports none. */
   readonly traits: Readonly<Record<string, string>>;
 }
 
@@ -319,7 +319,7 @@ export interface SharedCaHandler {
   /** Returns the digest of this member's copy, or an empty string if it has none. */
   digest(): string;
   /** Merges another member's copy. @returns the response @throws {Error} with the reason to reject it */
-  merge(copy: string): Promise<string>;
+  merge(copy: string): Promise<void>;
 }
 
 /**

@@ -3,8 +3,6 @@ import type { Settings } from "../../platform/config/index.ts";
 import {
   dataDirLockName,
   dataNames,
-  finishImport,
-  isImportUnfinished,
   isReplacementUnfinished,
   lockDataDir,
   prepareDataDir,
@@ -14,7 +12,7 @@ import {
 import { storeDir } from "../service/index.ts";
 
 /**
- * Makes the data directory usable: finishes an interrupted replacement or import, and imports upstream's data.
+ * Makes the data directory usable: finishes an interrupted replacement, and imports upstream's data.
  * @returns whether the directory holds no member yet
  * @throws {Error} if it holds anything other than a member of the appliance
  */
@@ -24,14 +22,11 @@ export async function checkDataDir(
 ): Promise<boolean> {
   const { dataDir, walDir } = settings;
   if (walDir !== "") await rejectUntrustedLinks(walDir);
-  if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) {
+  if (await isReplacementUnfinished(dataDir)) {
     await rejectUntrustedLinks(dataDir, dataNames);
     const lock = await lockDataDir(dataDir, { clock, log: logger });
     try {
       if (await resumeReplacement(settings)) logger.info("finished replacing the data", { "data-dir": dataDir });
-      if (await finishImport(dataDir, walDir)) {
-        logger.info("finished importing the data of upstream etcd", { "data-dir": dataDir });
-      }
     } finally {
       lock.release();
     }

@@ -186,7 +186,7 @@ export class Listeners {
       position(): DataPosition | undefined;
     },
   ): void {
-    // A running member migrates the files that it receives from release 1.0, and keeps its listeners.
+    // Listeners that are already open stay as they are.
     if (this.#peers.isOpen) return;
     const { logger, tls, clock, condition } = deps;
     const peers = createRepairingServer(deps);

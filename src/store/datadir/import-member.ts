@@ -4,7 +4,7 @@ import { EtcdError, etcdVersion, formatHexId } from "../../platform/base/index.t
 import {
   findStoreDisk,
   hostDisk,
-  importedDir,
+  importedName,
   isOccupied,
   type MemberLocation,
   type MemberPaths,
@@ -413,7 +413,7 @@ export async function importInPlace(
   tools: MemberTools,
 ): Promise<{ readonly moved: MovedMember; readonly keptAt: readonly string[] }> {
   const { dataDir } = options;
-  const to = importedDir(await findStoreDisk(dataDir));
+  const to = join(await findStoreDisk(dataDir), importedName);
   // The remains of an interrupted import are not reused, because the upstream member may have run since.
   await removeRemains(to);
   try {

@@ -46,9 +46,8 @@ export interface ClusterReport {
   /** 0 if the member knows no leader. */
   readonly leader: bigint;
   readonly isLearner: boolean;
-  /** See `rateImpairment`. Release 1.0 does not report it. */
+  /** See `rateImpairment`. */
   readonly impairment?: number;
-  /** Releases before 1.2 report neither this field nor the next four. */
   readonly canPush?: boolean;
   /** The member's own linearizable reads fail or are overdue. */
   readonly isStalled?: boolean;
@@ -58,9 +57,9 @@ export interface ClusterReport {
   readonly alarms?: readonly string[];
   /** Changes when proxies have to fetch the CA bundle and the CRL again. Absent if the member shares no CA. */
   readonly trustDigest?: string;
-  /** A cancelled Lock or Campaign keeps a key that another call shares. Releases up to 1.2 delete it. */
+  /** A cancelled Lock or Campaign keeps a key that another call shares. */
   readonly keepsSharedCandidates?: boolean;
-  /** Proxies must then serve nothing from their caches. Releases up to 1.2 do not report it. */
+  /** Proxies must then serve nothing from their caches. */
   readonly isAuthEnabled?: boolean;
   /** `committed` and `applied` are raft log indexes. */
   readonly committed: number;

@@ -114,14 +114,14 @@ test("a separate WAL directory is imported in place, and the original kept besid
   assert.deepEqual(await upstream.hash(), hash);
 });
 
-test("after a crash between two renames, the import resumes", async (t) => {
+test("an import that release 1.0 has left between two renames is not taken for an empty directory", async (t) => {
   const found = await upstreamDir(t);
   if (found === undefined) return;
-  const { dir, hash } = found;
+  const { dir } = found;
   await etcdutlOutput("import", dir, "--data-dir", join(dir, "imported"));
   await rename(join(dir, "member"), join(dir, "member.official-1"));
-  const { client } = await startOn(t, "appliance", dir);
-  assert.deepEqual(await client.hash(), hash);
+  await assert.rejects(startOn(t, "appliance", dir), /an import by release 1.0 was interrupted. Start release 1.4/);
+  assert.ok(!(await readdir(dir)).includes("member"));
 });
 
 test("each server starts as it is on a store with authentication", async (t) => {

@@ -1,8 +1,7 @@
-// Host users with a real browser, a new CA, release 1.1 and upstream etcd.
+// Host users with a real browser, a new CA and upstream etcd.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { test } from "node:test";
-import { buildRelease, firstFormat3Commit } from "../../../scripts/upstream/build-release.ts";
 import { missingBrowser, startBrowser } from "../../console/page/browser.ts";
 import { Site } from "../../lifecycle/site.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -62,22 +61,6 @@ test("a page in Chromium is not the host user, from another origin or under a na
   }
   assert.equal(await site.members[0]!.ctl("get", "app/a"), "");
   await awaitPut(web, /"revision"/);
-});
-
-test("members and proxies of 1.1 grant no host user, and a renewal by them keeps it", async (t) => {
-  const program = await buildRelease(firstFormat3Commit);
-  const site = await Site.create(t, { size: 1 });
-  const [m1, web] = [site.members[0]!, await site.addProxy("web", "--host-user", "app")];
-  await m1.stop();
-  m1.start({}, [program]);
-  await awaitPut(web, noUser);
-  site.advanceClock(300);
-  assert.ok(await web.log.shows(/renewed the certificate/, { ...hangTimeout, from: 0 }));
-  await Promise.all([m1.restart(), web.restart()]);
-  await awaitPut(web, /"revision"/);
-  await web.stop();
-  web.start({}, [program]);
-  await awaitPut(web, noUser, { "grpcgateway-accept": "local-client" });
 });
 
 test("an upstream member grants no host user", async (t) => {

@@ -1,13 +1,11 @@
-// Goal: repairs work beside release 1.1, which also opens whatever they leave.
-import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildRelease, firstFormat3Commit } from "../../../scripts/upstream/build-release.ts";
+import { buildRelease, previousReleaseCommit } from "../../../scripts/upstream/build-release.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { put } from "../../support/cluster/requests.ts";
 import { damageBackend } from "../../support/data-faults.ts";
 import { appendGarbage, appliance, awaitRepairs, withData } from "./repairs.ts";
 
-const program = await buildRelease(firstFormat3Commit);
+const program = await buildRelease(previousReleaseCommit);
 const old = { ...appliance, program };
 
 test("members of both releases repair each other, and exchange their programs", async () => {
@@ -28,16 +26,5 @@ test("members of both releases repair each other, and exchange their programs", 
       await awaitRepairs(m1, 2);
     }
     await agreement(cluster.members);
-  });
-});
-
-test("one of two voters does not wait for a position that the other cannot report", async () => {
-  await withData([appliance, old], async (_, [m1, m2]) => {
-    await m1.kill();
-    appendGarbage(m1);
-    m1.start();
-    await m1.ready();
-    await put(m2, ["after", "1"]);
-    assert.match(m1.log, /repaired the WAL tail/);
   });
 });

@@ -189,7 +189,7 @@ export class ClusterMember {
     const file = this.#settingsFile;
     const command = [...program, ...(file === undefined ? flags : ["--config-file", file])];
     // Variables for tests are not settings of a member.
-    const { ETCD_UPSTREAM: _, ETCD_OFFICIAL: _alias, ...env } = process.env;
+    const { ETCD_UPSTREAM: _, ...env } = process.env;
     this.#process = new EtcdProcess(command, { env, log: this.#log, hasChannel: this.#hasChannel });
   }
 

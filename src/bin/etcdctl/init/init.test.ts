@@ -456,17 +456,3 @@ test("--recommended adds the settings for the role, and operands win", async () 
   assert.deepEqual(await added(...proxy), ["ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2479", journal]);
   assert.equal((await added(...proxy, "--address=web1"))[0], "ETCD_ADVERTISE_CLIENT_URLS=http://web1:2479");
 });
-
-test("--recommended accepts the file that release 1.3 wrote, and adds the newer setting only with --force", async (t) => {
-  const file = join(directory(t), "etcd.conf");
-  const args = ["--single", "--recommended", "--skip-check", "--file", file];
-  const disarm = "ETCD_AUTO_DISARM_QUOTA_ALARM=true";
-  await init(args);
-  const earlier = readFileSync(file, "utf8").replace(`${disarm}\n`, "");
-  writeFileSync(file, earlier);
-  assert.match((await init(args)).stdout, /^Nothing to do/);
-  assert.equal((await init([...args, disarm])).exitCode, 1);
-  assert.equal(readFileSync(file, "utf8"), earlier);
-  await init([...args, "--force"]);
-  assert.ok(inForce(readFileSync(file, "utf8")).includes(disarm));
-});

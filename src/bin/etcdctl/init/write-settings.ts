@@ -32,7 +32,6 @@ import { isPlanned, readPlan } from "./plan-flags.ts";
 import { promptForPlan } from "./plan-prompts.ts";
 
 const tokenBytes = 6;
-const addedLater = "ETCD_AUTO_DISARM_QUOTA_ALARM";
 const certificatesLater =
   "No certificates were created. When the settings are in place, run etcdctl certs init and etcdctl certs issue member";
 
@@ -102,10 +101,7 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
   const [file, otherHostsDirectory] = [flags.text("file"), flags.text("other-hosts")];
   const old = await MachineConfig.read(file);
   const what = `${kindDescriptions[plan.kind]}, ${plan.name}`;
-  // A command that release 1.3 has run is still complete, although --recommended has gained a setting since.
-  const isAddedLater = !flags.bool("force") && !(addedLater in parseSettingOperands(invocation.args));
-  const assumed = isAddedLater && flags.bool("recommended") ? [[addedLater, "true"] as const] : [];
-  const comparison = { existing: new Map([...assumed, ...old.values]), joined: setup.found, otherHostsDirectory };
+  const comparison = { existing: old.values, joined: setup.found, otherHostsDirectory };
   const isWritten = await isInstalled(plan, {
     ...comparison,
     isExact: flags.bool("force"),

@@ -231,7 +231,6 @@ const unsafeSettings = {
   }),
   importUpstreamData: setting({
     flag: "import-upstream-data",
-    aliases: [{ flag: "import-official-data" }],
     kind: bool,
     default: "false",
     group: "member",

@@ -46,7 +46,6 @@ const ownFlags = [
   "console",
   "data-check-interval",
   "grpc-gateway-cert-auth",
-  "import-official-data",
   "import-upstream-data",
   "io-threads",
   "limits-file",
@@ -72,12 +71,6 @@ test("variables and YAML keys are etcd's", () => {
     }
   }
   assert.ok(!settingByVariable.has("ETCD_VERSION"));
-});
-
-test("import-official-data is an alias of import-upstream-data, as flag, variable and YAML key", () => {
-  assert.equal(settingByFlag.get("import-official-data")?.name, "importUpstreamData");
-  assert.equal(settingByVariable.get("ETCD_IMPORT_OFFICIAL_DATA")?.name, "importUpstreamData");
-  assert.equal(settingByYamlPath.get("import-official-data")?.name, "importUpstreamData");
 });
 
 test("a name means the same with or without experimental", () => {

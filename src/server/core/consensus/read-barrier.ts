@@ -174,7 +174,7 @@ export class ReadBarrier {
   }
 
   /**
-   * Every attempt has a new context. Leaders of release 1.0 and of upstream may use it in their heartbeats, where a
+   * Every attempt has a new context. Upstream leaders may use it in their heartbeats, where a
    * repeated one can cause a stale read (see `ReadOnlyQueue`).
    */
   #request(round: Round): void {

@@ -1,4 +1,4 @@
-// What members tell each other in fields that raft leaves 0. Upstream and release 1.2 ignore these fields.
+// What members tell each other in fields that raft leaves 0. Upstream ignores these fields.
 //
 //   message         logTerm                               rejectHint
 //   heartbeat       the number of the leader's tick       milliseconds until a stall may cause the next transfer

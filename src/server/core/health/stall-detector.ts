@@ -210,7 +210,7 @@ export class StallDetector {
   #doesBetter(id: bigint, { cause, delayMs }: Symptom): boolean {
     const { notes } = this.#deps;
     const report = notes.findReport(id);
-    // Upstream and release 1.2 do not report. A slow write counts only if they have committed without it.
+    // Upstream members do not report. A slow write counts only if they have committed without it.
     if (report === undefined) return cause === "disk";
     return report.tick >= Math.max(this.#blocked.tick, notes.tick - reportTicksMax) && report.delayMs < delayMs / 2;
   }

@@ -28,9 +28,7 @@ export function planLog(facts: Facts, cluster: ClusterFacts): LogStep | Obstacle
   const own = facts.position!;
   const hasIds = (own.clusterId ?? cluster.clusterId) !== undefined;
   if (log.loss === "none" && isAutomatic && hasIds) return { kind: "rewrite", term: undefined, indexMin: 0 };
-  // Release 1.1 reports nothing without a quorum, which one of two voters cannot have.
-  const isBesideOld = cluster.voters === 2 && listVoters(cluster).every(({ position }) => position === "unsupported");
-  const isManual = !isAutomatic || cluster.isMixed || isBesideOld;
+  const isManual = !isAutomatic || cluster.isMixed;
   const isAlone = cluster.peers.length === 0;
   // The vote of a single member does not matter, and a WAL that merely ends early has nothing more to give.
   if (log.opens && (isManual || forcedBy === "flag" || (isAlone && log.loss !== "entries"))) return { kind: "keep" };

@@ -74,7 +74,7 @@ export interface ClusterFacts {
   /** The number of voters, which may include this member. */
   readonly voters: number;
   readonly clusterId: bigint | undefined;
-  /** Some voter is upstream etcd or release 1.0. */
+  /** Some voter is upstream etcd. */
   readonly isMixed: boolean;
   /** Undefined unless another member has confirmed that the cluster has a quorum. */
   readonly quorum: QuorumFacts | undefined;

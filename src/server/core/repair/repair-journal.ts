@@ -21,7 +21,6 @@ import type { MemberDirs } from "../options/member-deps.ts";
 import type { DataFault } from "./data-fault.ts";
 import { repairsKeptMax, repairWindowMs } from "./limits.ts";
 
-/** Release 1.1 knows all fields but `install`, and can finish the repair from them. */
 export interface PendingRepair extends Pick<DataFault, "cause" | "peers"> {
   /** The backend must not be used. */
   readonly discardsBackend: boolean;
@@ -39,7 +38,7 @@ interface RepairHistory {
   readonly repairs: DataCondition["repairs"];
   /** Whether the member itself has raised its CORRUPT alarm. */
   readonly ownsAlarm: boolean;
-  /** The term of WAL-REBUILT. Releases up to 1.3 keep it only here. */
+  /** The term of WAL-REBUILT, in data of releases up to 1.3. It is only read. */
   readonly incompleteInTerm?: number;
 }
 
@@ -125,7 +124,6 @@ export class RepairJournal {
   async markIncomplete(term: number): Promise<void> {
     await this.#replaceTerms(markerNames.walRebuilt, this.#rebuiltTerms, term);
     this.#rebuiltTerms = [term];
-    await this.saveHistory({ incompleteInTerm: term });
   }
 
   /** See `RaftOptions.lossTerm`. */

@@ -39,7 +39,7 @@ export interface Surveyor {
   readonly clusterId: bigint | undefined;
 }
 
-/** Queries all other voters. Returns "mixed" if any is upstream etcd or an older release without repair support. */
+/** Queries all other voters. Returns "mixed" if any is upstream etcd. */
 export async function surveyMembers(
   members: readonly ClusterMember[],
   { query = {}, ...by }: Surveyor & { readonly query?: DataQuery },

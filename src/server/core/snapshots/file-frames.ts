@@ -3,8 +3,6 @@
 //   file      u8 1, u8 name length, name, u64 file length, file content, u32 checksum of the frame
 //   manifest  u8 3, u32 length of the rest, u32 snapshot length, raftpb.Snapshot, then for each file to keep:
 //             u8 name length, name; u32 checksum of the frame. Exactly once.
-//   index     u8 2, u32 length, that many bytes, u32 checksum of the frame. Only release 1.0 sends it, after the
-//             manifest; it is ignored.
 //   end       u8 0, u32 number of files, u32 checksum of both
 //
 // Files before the manifest are sent ahead: those that it does not name do not belong to the snapshot. All files
@@ -13,7 +11,7 @@
 import type { Snapshot } from "../../../raft/index.ts";
 import { encodeSnapshot, readSnapshot } from "../../../store/wal/index.ts";
 
-export const frameKinds = { end: 0, file: 1, index: 2, manifest: 3 } as const;
+export const frameKinds = { end: 0, file: 1, manifest: 3 } as const;
 export const sumBytes = 4;
 export const lengthBytes = 4;
 export const endBytes = 1 + 4 + sumBytes;

@@ -5,7 +5,7 @@ import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { emptyConfState } from "../../../raft/index.ts";
 import type { FilesSink, SharedFiles } from "../../../store/backend/index.ts";
 import { inPieces } from "../testing/random-state.ts";
-import { addIndexFrame, filesInMemory, type SentFiles, sentFiles } from "../testing/sent-files.ts";
+import { filesInMemory, type SentFiles, sentFiles } from "../testing/sent-files.ts";
 import { fileStreamBlockBytes } from "./limits.ts";
 import { readFileStream } from "./read-file-stream.ts";
 import { writeFileStream } from "./write-file-stream.ts";
@@ -87,17 +87,6 @@ test("files arrive unchanged, whatever their sizes and however the stream is spl
   assert.deepEqual(kept.whole, some);
 });
 
-test("the index frame of release 1.0 is skipped, whatever its size", async () => {
-  const random = new SeededRandom(3);
-  for (const size of [0, 1, fileStreamBlockBytes - 30, 2 * fileStreamBlockBytes + 5]) {
-    const bytes = addIndexFrame(await streamOf(some), random.bytes(size));
-    const kept = new KeptFiles();
-    const read = await readFileStream(inPieces(bytes, 65_536), kept);
-    assert.deepEqual(kept.whole, some);
-    assert.deepEqual(read, { bytes: bytes.length, snapshot });
-  }
-});
-
 test("segments sent ahead are not sent again, and are kept only if the snapshot has them", async () => {
   const random = new SeededRandom(4);
   const still = ["000001.seg", random.bytes(5_000)] as const;
@@ -114,14 +103,11 @@ test("segments sent ahead are not sent again, and are kept only if the snapshot 
   assert.ok(bytes.length < 11_500, "each was sent once");
 });
 
-test("an image that is too large is rejected by its size, and so are frames out of order", async () => {
+test("a manifest that is too large is rejected by its size, and so are frames out of order", async () => {
   const refused = (hex: string, message: RegExp) =>
     assert.rejects(readFileStream(inPieces(Buffer.from(hex, "hex"), 3), new KeptFiles()), message);
   const whole = await streamOf(new Map());
   const moment = whole.subarray(0, whole.length - 9).toString("hex");
-  const image = `0200000000${crcText("0200000000")}`;
-  await refused(`${moment}0202000001`, /the index has 33554433 bytes; expected at most 33554432/);
-  await refused(image, /the index frame precedes the manifest/);
   await refused(moment + moment, /duplicate manifest frame/);
   await refused("0302000001", /the manifest has 33554433 bytes; expected at most 33554432/);
   await refused(`0000000000${crcText("0000000000")}`, /missing manifest frame/);
@@ -141,12 +127,11 @@ test("the bytes of the stream do not change between versions", async () => {
   const name = "0a3030303030352e6c6462";
   const encoded = "0a027632120c0a0608010802280010281806";
   assert.equal(
-    addIndexFrame(bytes, Buffer.from("abc")).toString("hex"),
+    bytes.toString("hex"),
     [
       `01${name}00000000000000026162${"9860c682"}`,
       `030000002100000012${encoded}${name}${"8124c450"}`,
       `010743555252454e540000000000000002780a${"054214bc"}`,
-      `0200000003616263${crcText("0200000003616263")}`,
       `0000000002${crcText("0000000002")}`,
     ].join(""),
   );
@@ -158,7 +143,7 @@ function crcText(hex: string): string {
 
 test("a stream that is truncated, has a flipped bit, or continues after its end is rejected", async () => {
   const ahead = [shared(new Map([["000005.ldb", some.get("000005.ldb")!]]))];
-  const bytes = addIndexFrame(await streamOf(some, { ahead }), new SeededRandom(5).bytes(700));
+  const bytes = await streamOf(some, { ahead });
   const refused = async (changed: Buffer, what: string) =>
     assert.rejects(readFileStream(inPieces(changed, 500), new KeptFiles()), { code: "snapshot-refused" }, what);
   for (let end = 0; end < bytes.length; end += end < 100 ? 1 : 97) {

@@ -1,9 +1,6 @@
 /** Concurrent snapshots to other members; each keeps a view of the store open, and uses some 3 MB of memory. */
 export const outgoingSnapshotsMax = 2;
 
-/** Maximum size of the key index that release 1.0 sends with its files. */
-export const indexFrameBytesMax = 32 << 20;
-
 /** Block size for sending files of a store; each snapshot has two blocks in memory. */
 export const fileStreamBlockBytes = 1 << 20;
 

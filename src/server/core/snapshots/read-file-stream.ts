@@ -4,7 +4,7 @@ import type { Snapshot } from "../../../raft/index.ts";
 import type { FilesSink } from "../../../store/backend/index.ts";
 import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import { decodeManifest, frameKinds, lengthBytes, type SnapshotManifest, sumBytes } from "./file-frames.ts";
-import { indexFrameBytesMax, manifestBytesMax } from "./limits.ts";
+import { manifestBytesMax } from "./limits.ts";
 
 export interface FileStreamRead {
   /** Length of the stream. */
@@ -29,12 +29,8 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
           continue;
         case frameKinds.manifest:
           if (manifest !== undefined) throw damaged("duplicate manifest frame");
-          manifest = parseManifest(await readFrame(bytes, { kind, ...manifestFrame }));
+          manifest = parseManifest(await readManifest(bytes, kind));
           await files.keepOnly(manifest.stays);
-          continue;
-        case frameKinds.index:
-          if (manifest === undefined) throw damaged("the index frame precedes the manifest");
-          await readFrame(bytes, { kind, ...indexFrame });
           continue;
         case frameKinds.end:
           if (manifest === undefined) throw damaged("missing manifest frame");
@@ -48,9 +44,6 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
     await bytes.close();
   }
 }
-
-const manifestFrame = { what: "the manifest", bytesMax: manifestBytesMax } as const;
-const indexFrame = { what: "the index", bytesMax: indexFrameBytesMax } as const;
 
 async function readFile(bytes: ByteReader, { files, sum }: { readonly files: FilesSink; sum: number }): Promise<void> {
   const length = await bytes.exactly(1);
@@ -72,20 +65,14 @@ async function readFile(bytes: ByteReader, { files, sum }: { readonly files: Fil
   await files.end();
 }
 
-interface Frame {
-  readonly kind: Buffer;
-  readonly what: string;
-  readonly bytesMax: number;
-}
-
-async function readFrame(bytes: ByteReader, { kind, what, bytesMax }: Frame): Promise<Buffer> {
+async function readManifest(bytes: ByteReader, kind: Buffer): Promise<Buffer> {
   const length = await bytes.exactly(lengthBytes);
   const size = length.readUInt32BE();
-  if (size > bytesMax) throw damaged(`${what} has ${size} bytes; expected at most ${bytesMax}`);
+  if (size > manifestBytesMax) throw damaged(`the manifest has ${size} bytes; expected at most ${manifestBytesMax}`);
   const content = await bytes.exactly(size);
   const found = await bytes.exactly(sumBytes);
   if (found.readUInt32BE() !== crc32(content, crc32(length, crc32(kind)))) {
-    throw damaged(`checksum mismatch in ${what}`);
+    throw damaged("checksum mismatch in the manifest");
   }
   return content;
 }

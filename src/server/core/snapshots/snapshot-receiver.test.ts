@@ -4,7 +4,6 @@ import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { emptyConfState, MessageType, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
-import { convertToOldFiles } from "../../../store/backend/testing/old-format.ts";
 import { encodeV2State } from "../../../store/membership/index.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
 import { planStoreImage } from "../../../store/snapshot/index.ts";
@@ -21,7 +20,7 @@ import {
   stateOptions,
   storeFilesOn,
 } from "../testing/random-state.ts";
-import { addIndexFrame, filesInMemory, sentFiles } from "../testing/sent-files.ts";
+import { sentFiles } from "../testing/sent-files.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 
 const clock = new EagerClock();
@@ -32,7 +31,6 @@ async function leadersSnapshot(): Promise<{
   message: ReceivedMessage;
   body: Buffer;
   files: Buffer;
-  ofRelease10: Buffer;
   withMoment(metadata: object): Promise<Buffer>;
   content: object;
 }> {
@@ -48,8 +46,6 @@ async function leadersSnapshot(): Promise<{
   const files = await sentFiles({ snapshot, files: checkpoint });
   const withMoment = (metadata: object) =>
     sentFiles({ snapshot: { data, metadata: { ...snapshot.metadata, ...metadata } }, files: checkpoint });
-  const oldFiles = filesInMemory(await convertToOldFiles(await found.live.backend.snapshot()));
-  const ofRelease10 = addIndexFrame(await sentFiles({ snapshot, files: oldFiles }), Buffer.from("an index"));
   const message: ReceivedMessage = {
     type: MessageType.snap,
     to: ownId,
@@ -64,7 +60,7 @@ async function leadersSnapshot(): Promise<{
     rejectHint: 0,
     context: undefined,
   };
-  return { message, body, files, ofRelease10, withMoment, content: await contentOf(found.loaded) };
+  return { message, body, files, withMoment, content: await contentOf(found.loaded) };
 }
 
 const asFiles = (chunks: AsyncIterable<Buffer>) => ({ format: "files" as const, chunks });
@@ -126,10 +122,6 @@ const carriers: readonly {
   {
     title: "files of a leader's database replace the state in the same way",
     bodyOf: ({ files }: LeadersSnapshot) => asFiles(inPieces(files, 30_000)),
-  },
-  {
-    title: "files of release 1.0 are migrated on arrival, and their index frame is ignored",
-    bodyOf: ({ ofRelease10 }: LeadersSnapshot) => asFiles(inPieces(ofRelease10, 30_000)),
   },
 ];
 

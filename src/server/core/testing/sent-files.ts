@@ -1,6 +1,4 @@
-import { crc32 } from "node:zlib";
 import type { SharedFiles } from "../../../store/backend/index.ts";
-import { frameKinds, lengthBytes, sumBytes } from "../snapshots/file-frames.ts";
 import { type SourceManifest, writeFileStream } from "../snapshots/write-file-stream.ts";
 
 export interface SentFiles extends SourceManifest {
@@ -31,13 +29,4 @@ export async function sentFiles({ ahead = [], ...moment }: SentFiles): Promise<B
   const blocks: Buffer[] = [];
   for await (const block of writeFileStream(source)) blocks.push(Buffer.from(block));
   return Buffer.concat(blocks);
-}
-
-/** Adds the frame with the key index that release 1.0 sends before the end frame. */
-export function addIndexFrame(stream: Buffer, index: Buffer): Buffer {
-  const frame = Buffer.alloc(1 + lengthBytes + index.length + sumBytes, frameKinds.index);
-  index.copy(frame, frame.writeUInt32BE(index.length, 1));
-  frame.writeUInt32BE(crc32(frame.subarray(0, -sumBytes)), frame.length - sumBytes);
-  const endAt = stream.length - (1 + lengthBytes + sumBytes);
-  return Buffer.concat([stream.subarray(0, endAt), frame, stream.subarray(endAt)]);
 }

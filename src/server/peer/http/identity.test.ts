@@ -85,12 +85,9 @@ test("IDs are written in hex without leading zeros, and read with or without", (
   }
 });
 
-test("the headers distinguish upstream, release 1.0 and this data format", () => {
-  const ofRelease10 = { "X-Etcd-Appliance-Snapshot": "leveldb-files/4" };
+test("the headers distinguish upstream, another data format and this one", () => {
   const kindOf = (headers: NodeJS.Dict<string>) => parseStoreKind(received(headers));
   assert.equal(kindOf({}), "upstream");
-  assert.equal(kindOf(ofRelease10), "other-format");
   assert.equal(kindOf(storeKindHeaders), "same-format");
-  assert.equal(kindOf({ ...ofRelease10, "X-Etcd-Appliance-Data-Format": "4" }), "other-format");
-  assert.partialDeepStrictEqual(storeKindHeaders, ofRelease10, "release 1.0 still recognizes an appliance");
+  assert.equal(kindOf({ ...storeKindHeaders, "X-Etcd-Appliance-Data-Format": "4" }), "other-format");
 });

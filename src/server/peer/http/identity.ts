@@ -22,7 +22,7 @@ export interface PeerIdentity {
 
 export const clusterIdHeader = "X-Etcd-Cluster-ID";
 export const serverVersionHeader = "X-Server-Version";
-/** Sent with requests and with responses to probes. Upstream and releases up to 1.3 neither send nor read it. */
+/** Sent with requests and with responses to probes. Upstream neither sends nor reads it. */
 export const processHeader = "X-Etcd-Appliance-Process";
 
 /** The oldest etcd that is supported. */
@@ -94,7 +94,7 @@ export function isSameCluster(headers: IncomingHttpHeaders, own: PeerIdentity): 
 // means that the body consists of database files. Upstream members ignore these headers.
 
 export const snapshotFormatHeader = "X-Etcd-Appliance-Snapshot";
-/** Release 1.0 does not send this header. Its files have data format 2, and are migrated on arrival. */
+/** A member with another data format gets a bbolt file instead of the files. */
 const dataFormatHeader = "X-Etcd-Appliance-Data-Format";
 
 /** The version of the frames in which files are sent. */

@@ -254,7 +254,7 @@ export class Prober {
     if (last?.link === link && !last.hasFailed && atMs - last.atMs < redialIntervalMs) return;
     const leadsToMember = async (url: string): Promise<boolean> => {
       const { status, body } = await this.#request(url, "none");
-      // Upstream etcd and older releases do not identify themselves.
+      // Upstream etcd does not identify itself.
       const member = readField(JSON.parse(body.toString()), "member");
       return status === 200 && (member === undefined || member === formatHexId(id));
     };

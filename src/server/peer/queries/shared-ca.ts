@@ -17,10 +17,11 @@ export async function serveSharedCa(
   if (request.method === "GET") return respond(response, "text/plain", sharedCa.digest());
   requireMethod(request, response, "POST");
   const body = await readBody(request, { clock, bodies, bytesMax: sharedCaBytesMax });
-  const result = await sharedCa.merge(body.toString()).catch((cause: Error) => {
+  await sharedCa.merge(body.toString()).catch((cause: Error) => {
     throw new RequestError(409, cause.message, { cause });
   });
-  respond(response, "application/json", result);
+  // Release 1.4 parses the response.
+  respond(response, "application/json", "{}");
 }
 
 interface Copy {
@@ -30,22 +31,20 @@ interface Copy {
 
 /**
  * Sends the copy, over TLS only, unless the member has the same or shares no CA.
- * @returns the member's response; undefined if nothing was sent
  * @throws {Error}
  */
 export async function sendSharedCa(
   deps: QueryDeps,
   { name, peerUrls }: { readonly name: string; readonly peerUrls: readonly string[] },
   copy: Copy,
-): Promise<string | undefined> {
+): Promise<void> {
   const urls = peerUrls.filter((url) => /^(https|unixs):/.test(url));
-  if (urls.length === 0) return undefined;
+  if (urls.length === 0) return;
   const held = await queryAny(deps, urls, { path: sharedCaPath, name });
-  if (held.status !== 200 || held.body.toString() === copy.digest) return undefined;
+  if (held.status !== 200 || held.body.toString() === copy.digest) return;
   const request = { path: sharedCaPath, name, method: "POST", body: Buffer.from(copy.format()) } as const;
   const { status, body } = await queryAny(deps, urls, request);
-  if (status === 200) return body.toString();
-  throw new SharedCaRejection(`${name} rejects the CA: ${body.toString().trim()}`);
+  if (status !== 200) throw new SharedCaRejection(`${name} rejects the CA: ${body.toString().trim()}`);
 }
 
 export class SharedCaRejection extends Error {}
