@@ -1,6 +1,6 @@
-// npm run test:all -- [--list | --report | --no-cache] [step ...]
+// npm run test:all -- [--packages] [--list | --report | --no-cache] [step ...]
 //
-// Runs the named steps of the full tier, or else those that have not passed on this commit. See
+// Runs the named steps, or else those of the full tier or of the package tier that have not passed on this commit. See
 // docs/internals/testing/full-tier.md.
 import { mkdtempDisposableSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { CachedChecks } from "./test/cached-checks.ts";
 import { CommitRecords, fullTierSeed } from "./test/commit-records.ts";
-import { listFullSteps } from "./test/full-steps.ts";
+import { listFullSteps, packageSteps } from "./test/full-steps.ts";
 import { removeUnlistedVariables } from "./test/inputs.ts";
 import { keptDirectory } from "./test/packages.ts";
 import { judgeRecorded, runRecorded } from "./test/recorded-steps.ts";
@@ -17,14 +17,17 @@ import { checkStepNames } from "./test/steps.ts";
 const root = join(import.meta.dirname, "..");
 
 async function main(): Promise<boolean> {
-  const options = { list: { type: "boolean" }, report: { type: "boolean" }, "no-cache": { type: "boolean" } } as const;
+  const flag = { type: "boolean" } as const;
+  const options = { packages: flag, list: flag, report: flag, "no-cache": flag };
   const { values, positionals: selected } = parseArgs({ options, allowPositionals: true });
   using scratch = mkdtempDisposableSync(join(tmpdir(), "etcd-full-tier-"));
   const commit = new CommitRecords(root, scratch.path);
   const usesCache = !values["no-cache"];
   using checks = new CachedChecks({ root, commit, usesCache });
-  const steps = listFullSteps({ scratch: scratch.path, checks });
-  checkStepNames(selected, Object.keys(steps));
+  const all = listFullSteps({ scratch: scratch.path, checks });
+  checkStepNames(selected, Object.keys(all));
+  const isInTier = ([name]: readonly [string, unknown]) => packageSteps.includes(name) === (values.packages ?? false);
+  const steps = selected.length > 0 ? all : Object.fromEntries(Object.entries(all).filter(isInTier));
   if (values.list) {
     console.log(Object.keys(steps).join("\n"));
     return true;

@@ -60,20 +60,20 @@ const simulations = [
   simulate("sim", [...clusterRuns, "--disaster"]),
   simulate("sim", [...clusterRuns, "--proxies"]),
   simulate("sim", ["--runs", "200", "--forwarding"]),
-  simulate("sim", ["--runs", "16", "--admin"]),
+  simulate("sim", ["--runs", "20", "--admin"]),
   simulate("sim:replicas", ["--minutes", "0.25"]),
 ];
 const seededFiles = (): string[] => findTestFiles(root).filter((path) => isExplored(root, path));
 const mutantNames = allMutants.map(({ name }) => name);
 
 const searches: Readonly<Record<(typeof explorationSteps)[number], Search>> = {
-  mutants: { share: 2, rounds: () => inGroups(mutantNames, (names) => runTask("sim:mutants", names)) },
-  seeds: { share: 3, rounds: () => inGroups(seededFiles(), runWithNewSeed) },
+  mutants: { share: 1, rounds: () => inGroups(mutantNames, (names) => runTask("sim:mutants", names)) },
+  seeds: { share: 1.5, rounds: () => inGroups(seededFiles(), runWithNewSeed) },
   // Twenty runs include every scenario.
-  robustness: { share: 1, rounds: () => repeat([() => runTask("robustness", ["--runs", "20"])]) },
+  robustness: { share: 0.5, rounds: () => repeat([() => runTask("robustness", ["--runs", "20"])]) },
   // Caches and the WAL must fill in its first quarter, or else it reports growth.
-  soak: { share: 4, minutesMin: 60, rounds: (minutes) => [() => runTask("soak", ["--minutes", minutes.toFixed(0)])] },
-  simulations: { share: 2, rounds: () => repeat(simulations) },
+  soak: { share: 3, minutesMin: 60, rounds: (minutes) => [() => runTask("soak", ["--minutes", minutes.toFixed(0)])] },
+  simulations: { share: 6, rounds: () => repeat(simulations) },
 };
 
 async function main(): Promise<boolean> {

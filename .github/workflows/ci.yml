@@ -23,7 +23,7 @@ jobs:
       - &checkout
         uses: actions/checkout@v7
         with:
-          # The gate compares with the base commit, and the full tier builds earlier releases.
+          # The gate compares with the base commit, and the full tier builds the previous release.
           fetch-depth: 0
       - &trust
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -44,7 +44,7 @@ jobs:
       # The first command installs the dependencies, whose messages must not get into the list.
       - run: npm run test:all -- --list
       - id: list
-        run: echo "names=$(npm run -s test:all -- --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(for tier in '' --packages; do npm run -s test:all -- --list $tier; done | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
 
   full-step:
     needs: list-steps
@@ -54,7 +54,7 @@ jobs:
         step: ${{ fromJSON(needs.list-steps.outputs.names) }}
     runs-on: ubuntu-24.04
     container: *debian
-    timeout-minutes: 75
+    timeout-minutes: 120
     steps:
       - *checkout
       - *trust
@@ -81,6 +81,19 @@ jobs:
           merge-multiple: true
           path: dist/checks
       - run: npm run test:all -- --report
+      - run: npm run test:all -- --report --packages
+
+  mixed-versions:
+    if: *nightly
+    runs-on: ubuntu-24.04
+    container: *debian
+    timeout-minutes: 120
+    steps:
+      - *checkout
+      - *trust
+      - *go
+      - run: bash .ci/run --prepare
+      - run: npm run mixed-versions
 
   explore:
     if: *nightly

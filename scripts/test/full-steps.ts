@@ -1,4 +1,4 @@
-// The steps of the full tier. Each can run alone, and together they run every test file.
+// The steps of the full tier and of the package tier. Each can run alone, and together they run every test file.
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { findCommit } from "../build/commit.mjs";
@@ -14,14 +14,17 @@ import { findUpstreamFiles, newerVersions, prepareUpstream } from "./upstream-fi
 
 const root = join(import.meta.dirname, "../..");
 
-type FileStep = "units" | "clients" | "operations" | "server" | "timing" | "network";
+/** The steps that test the packages, which form a tier of their own. All others are the product's full tier. */
+export const packageSteps: readonly string[] = [
+  ...["packages", "previous-packages", "layouts", "ansible"],
+  ...["guide", "upgrade", "arm64", "new-machine"],
+];
+
+type FileStep = "files" | "timing" | "network";
 
 function findStep(path: string): FileStep {
   if (path.startsWith("test/network/")) return "network";
-  if (tierOf(path) === "timing") return "timing";
-  if (/^(src|scripts|bench|test\/sim)\//.test(path)) return "units";
-  if (/^test\/(client|examples|programs|proxy)\//.test(path)) return "clients";
-  return /^test\/(admin|bin|console|faults|lifecycle|manual)\//.test(path) ? "operations" : "server";
+  return tierOf(path) === "timing" ? "timing" : "files";
 }
 
 /** No other step builds the real packages for arm64, so a fault in them would show only in `npm run release`. */
@@ -38,6 +41,9 @@ async function testArm64(outDir: string): Promise<boolean> {
  */
 const packageInputs =
   /^test\/appliance\/|^[^/]*\.md$|^docs\/how-to\/(ansible|repository|rebuild|root-password|standby|encrypt-disks)\.md$/;
+
+/** The other tests with the versions between Debian's and the newest run nightly, in `npm run mixed-versions`. */
+const migrationTest = "test/server/cluster/rolling.full.test.ts";
 
 /** The Debian root of each suite, as scripts/test-appliance names it. */
 const roots = { extended: "extended-root.tar", ansible: "ansible-root.tar", release: "release-root.tar" };
@@ -56,8 +62,9 @@ export function listFullSteps({ scratch, checks }: StepDeps): NamedSteps {
     );
   const upstreamSteps = newerVersions.map((version) => {
     const name = `upstream-${version.replace(/\.\d+$/, "")}`;
+    const listFiles = () => (version === newerVersions.at(-1) ? findUpstreamFiles(root, version) : [migrationTest]);
     const step = (findings: Findings) =>
-      checks.runFiles(findUpstreamFiles(root, version), { name, env: prepareUpstream(version), findings });
+      checks.runFiles(listFiles(), { name, env: prepareUpstream(version), findings });
     return [name, step];
   });
   const packageStep = (scope: keyof typeof roots) => (findings: Findings) => {
@@ -70,10 +77,7 @@ export function listFullSteps({ scratch, checks }: StepDeps): NamedSteps {
   };
   return {
     lint: () => startLint()(),
-    units: fileStep("units"),
-    clients: fileStep("clients"),
-    operations: fileStep("operations"),
-    server: fileStep("server"),
+    files: fileStep("files"),
     timing: fileStep("timing"),
     network: fileStep("network"),
     ...Object.fromEntries(upstreamSteps),

@@ -1,8 +1,8 @@
-// Runs the tests of the previous release, unchanged, against this tree's programs and packages. A change can rewrite
-// its own tests, but not those.
+// Runs those tests of the previous release that have since lost or changed a line, unchanged, against this tree's
+// programs and packages. A change can rewrite its own tests, but not those.
 import { execFile, execFileSync } from "node:child_process";
 import { rmSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { applianceVersion } from "../../src/platform/base/version.ts";
 import { differences } from "../../test/previous-release/differences.ts";
 import { previousReleaseCommit } from "../upstream/build-release.ts";
@@ -12,7 +12,7 @@ import { keptDirectory } from "./packages.ts";
 import { addTestNames, type TestNames } from "./step-records.ts";
 import { succeeds } from "./steps.ts";
 import { findTestFiles } from "./tiers.ts";
-import { needsBuild } from "./weight.ts";
+import { listTestCode, needsBuild } from "./weight.ts";
 
 const root = join(import.meta.dirname, "../..");
 const sections = "test/appliance/sections";
@@ -28,7 +28,19 @@ const addedFiles = ["test/server/container/entry.test.ts"];
 /** It starts only upstream's programs. */
 const omittedFiles = ["test/recordings/recordings.full.test.ts"];
 
-/** The tree is a clone because some tests build earlier releases from the history. */
+/** The files of the previous release that have lost or changed a line. A file that has only grown tests no less. */
+function listRewritten(): Set<string> {
+  const args = ["diff", "--numstat", "--no-renames", previousReleaseCommit];
+  const lines = execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\n");
+  return new Set(lines.flatMap((line) => /^\d+\t[1-9]\d*\t(.*)/.exec(line)?.[1] ?? []));
+}
+
+/** A running cluster is upgraded from the previous release only. */
+function buildsOlderRelease(tree: string, file: string): boolean {
+  return listTestCode(tree, file).some(({ text }) => /\b(buildRelease|loadRelease)\(/.test(text));
+}
+
+/** The tree is a clone because a build embeds its commit. */
 function checkOut(tree: string): void {
   execFileSync("git", ["clone", "--quiet", "--shared", "--no-checkout", root, tree]);
   execFileSync("git", ["checkout", "--quiet", previousReleaseCommit], { cwd: tree });
@@ -52,9 +64,10 @@ export function preparePreviousSuite(tree: string, base: string): OtherSuite {
   rmSync(join(tree, "dist"), { recursive: true });
   // Tests expect the programs to report the version in this file.
   execFileSync("npm", ["pkg", "set", `version=${applianceVersion}`], { cwd: tree });
-  const files = findTestFiles(tree).filter(
-    (file) => addedFiles.includes(file) || (needsBuild(tree, [file]) && !omittedFiles.includes(file)),
-  );
+  const rewritten = listRewritten();
+  const files = findTestFiles(tree)
+    .filter((file) => rewritten.has(file) && !buildsOlderRelease(tree, file))
+    .filter((file) => addedFiles.includes(file) || (needsBuild(tree, [file]) && !omittedFiles.includes(file)));
   const unknown = differences.find(({ file }) => file !== sections && !files.includes(file));
   if (unknown !== undefined) throw new Error(`Cannot check the difference in ${unknown.file}: no such test file runs`);
   for (const path of programSources) {
@@ -74,15 +87,18 @@ interface PackageRun {
 
 export async function testPreviousPackages({ tree, cache, tests }: PackageRun): Promise<boolean> {
   const script = "scripts/test-appliance";
+  const rewritten = [...listRewritten()].filter((path) => dirname(path) === sections);
+  const parts = [0, 1].map((part) => rewritten.filter((_, at) => at % 2 === part)).filter(({ length }) => length > 0);
+  if (parts.length === 0) return true;
   checkOut(tree);
   if (!(await succeeds(script, ["--cache", cache, "--keep", keptDirectory, "--prepare"]))) return false;
   if (!(await succeeds(script, ["--cache", cache, "--prepare"], { cwd: tree }))) return false;
-  const runPart = (part: string) =>
+  const runPart = (part: readonly string[]) =>
     new Promise<string>((resolve) => {
-      const args = ["--cache", cache, "--part", part];
+      const args = ["--cache", cache, ...part.flatMap((path) => ["--only", basename(path)])];
       execFile(script, args, { cwd: tree, maxBuffer: 1 << 26 }, (_, stdout, stderr) => resolve(stdout + stderr));
     });
-  const outcome = parseSections(sections, await Promise.all(["1/2", "2/2"].map(runPart)));
+  const outcome = parseSections(sections, await Promise.all(parts.map(runPart)));
   process.stdout.write(outcome.output);
   const result = judge(outcome);
   addTestNames(tests, result.tests);
