@@ -1,5 +1,5 @@
-// `node test/formats/record-copies.ts <dist>/bin <version>` writes testdata/copies-<version>.tar.gz with the programs of
-// a release: the CA's file, a backup directory, and its plain and encrypted copies in a bucket. See copies.test.ts.
+// `node test/formats/record-copies.ts <dist>/bin <version>` writes testdata/copies-<version>.tar.gz with the programs
+// of a release: the CA's file, a backup directory, and its plain and encrypted copies in a bucket. See copies.test.ts.
 // The private keys in a sample belong to nothing else.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -105,7 +105,7 @@ export function checkStoppable({ serviceName, currentRevision }: RestorePlan): v
   throw new AdminError("restore failed: etcd is running, but not as a systemd service; stop it first");
 }
 
-/** The revision at which the cluster continues after restoring `revision`; undefined to keep that. @throws {AdminError} */
+/** The revision at which the restored cluster continues; undefined to keep `revision`. @throws {AdminError} */
 export function chooseRaise(plan: RestorePlan, revision: number): number | undefined {
   const { currentRevision = 0, isWritten, note, raiseTo, token } = plan;
   if (raiseTo === 0) return undefined;

@@ -96,7 +96,7 @@ export class LocalMember {
     }
   }
 
-  /** Undefined if the member does not respond. If its peer port cannot be reached, the revision is the only evidence. */
+  /** Undefined if the member does not respond. Without its peer port, the revision is the only evidence. */
   async #runsWith({ revision, raisedTo = revision, token }: RestoredPoint): Promise<boolean | undefined> {
     const tls = getPeerTls(this.#settings);
     const states = await Promise.all(localPeerUrls(this.#settings).map((url) => queryPeerState(tls, url)));
