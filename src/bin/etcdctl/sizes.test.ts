@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { listPortableSettings } from "../../admin/init/operator-settings.ts";
+import { expandSize } from "../../platform/base/index.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { checkSettings } from "../../platform/config/index.ts";
 import { runEtcdctl } from "./commands.ts";
@@ -14,7 +15,7 @@ function resolveEverySource(value: string) {
   ]);
 }
 
-test("a size may have a unit in every source, and reaches other machines without it", async () => {
+test("a size may have a unit in every source, and reaches other machines as it was written", async () => {
   for (const [text, bytes] of Object.entries({
     "8GiB": 2 ** 33,
     "010 KiB": 10_240,
@@ -24,7 +25,7 @@ test("a size may have a unit in every source, and reaches other machines without
   })) {
     for (const { resolution } of await resolveEverySource(text)) {
       assert.equal(resolution?.settings.quotaBackendBytes, bytes);
-      assert.equal(Number(listPortableSettings(resolution).ETCD_QUOTA_BACKEND_BYTES), bytes);
+      assert.equal(Number(expandSize(listPortableSettings(resolution).ETCD_QUOTA_BACKEND_BYTES!)), bytes);
     }
   }
 });

@@ -15,7 +15,7 @@ test("a lease renewal as JSON is forwarded before the requests that wait, unless
     forwarder: { forward },
     headers: { isLoop: () => false, isLocalClient: () => false, via: () => "proxy" },
     turns: new Turns(new ManualClock()),
-    access: { hosts: ["*"] },
+    access: { corsOrigins: [], hosts: ["*"] },
     onResponse() {},
   } as never);
   const post = (path: string, heldBytes = 0) => {
