@@ -167,3 +167,16 @@ test("a slow write is not repeated", async (t) => {
   });
   assert.match(await exchange(port, put), /^HTTP\/1.1 200.*written/s);
 });
+
+test("a URL outside of ASCII is rejected with the cause, and forwarded once it is encoded", async (t) => {
+  const seen: (string | undefined)[] = [];
+  const port = await serve(t, (incoming, outgoing) => {
+    seen.push(incoming.url);
+    outgoing.end();
+  });
+  const send = (value: string): Promise<string> =>
+    exchange(port, `PUT /v2/keys/a?prevValue=${value} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
+  assert.match(await send("Zürich"), /^HTTP\/1.1 400 .*must be percent-encoded.*curl/s);
+  assert.match(await send("Z%C3%BCrich"), /^HTTP\/1.1 200 /);
+  assert.deepEqual(seen, ["/v2/keys/a?prevValue=Z%C3%BCrich"]);
+});
