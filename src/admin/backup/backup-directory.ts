@@ -242,8 +242,8 @@ export interface Backup {
   /** Absent if the backup is verified. */
   readonly marker?: Marker | undefined;
   /**
-   * Set if the recorder took it because users or permissions had changed, or if it repeats a backup that could not be
-   * copied. It does not count in the retention.
+   * Set if the recorder took it because users or permissions had changed or after a gap, or if it repeats a backup that
+   * could not be copied. It does not count in the retention.
    */
   readonly isInterim?: true;
   /** Set if its history does not continue the backups before it: the time in the name of its first backup. */

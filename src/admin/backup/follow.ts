@@ -108,7 +108,7 @@ class Recorder {
     try {
       const source = await this.#chooseSource();
       const backup = await newestBackup(settings.directory);
-      if (backup === undefined) return await this.#backUp({ isNewHistory: false });
+      if (backup === undefined) return await this.#backUp({ isAfterGap: false });
       await this.#record(source, backup);
       this.#sources.reset();
       return 0;
@@ -119,8 +119,8 @@ class Recorder {
         const isRepeated = this.#isAfterGap;
         this.#isAfterGap = true;
         this.#sources.reset();
-        const waitMsMax = await this.#backUp({ isNewHistory: true, isFork: error instanceof ForkError });
-        // Back off if gaps repeat, because backups in a tight loop would soon cause all older ones to be pruned.
+        const waitMsMax = await this.#backUp({ isAfterGap: true, isFork: error instanceof ForkError });
+        // Back off if gaps repeat, because backups in a tight loop would burden the cluster.
         return isRepeated ? backupRetryMsMax : waitMsMax;
       }
       await this.#fail("cannot record changes", error);
@@ -129,7 +129,7 @@ class Recorder {
   }
 
   /** @returns the longest pause before the next attempt */
-  async #backUp(kind: Pick<BackupOptions, "isNewHistory" | "isFork">): Promise<number> {
+  async #backUp(kind: Pick<BackupOptions, "isAfterGap" | "isFork">): Promise<number> {
     const { signal } = this.#options;
     try {
       await this.#interim.waitUntilIdle();
@@ -141,7 +141,7 @@ class Recorder {
     }
   }
 
-  async #save(kind: Pick<BackupOptions, "isNewHistory" | "isFork" | "isInterim">): Promise<void> {
+  async #save(kind: Pick<BackupOptions, "isAfterGap" | "isFork" | "isInterim">): Promise<void> {
     // The backup is copied in the background, so that an unreachable bucket does not delay the recording.
     const options = { ...this.#options, ...kind, skipsCopy: true };
     await this.#status.update({ isBackingUp: true });

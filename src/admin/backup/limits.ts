@@ -17,6 +17,8 @@ export const retryMs = { first: 500, most: 5_000 } as const;
 export const backupRetryMsMax = 300_000;
 /** The number of interim backups that keep their snapshots. */
 export const interimBackupsMax = 3;
+/** The number of older interim backups that also keep their snapshots, because their changes follow a gap. */
+export const gapBackupsMax = 3;
 /** The pause after an interim backup, if one, two, or more were taken within `interimWindowMs`. */
 export const interimPausesMs = [60_000, 5 * 60_000, 60 * 60_000] as const;
 export const interimWindowMs = 4 * 60 * 60_000;
@@ -43,7 +45,7 @@ export const lookBackBackupsMax = 8;
 export const partBytes = 16 << 20;
 export const attemptsMax = 5;
 export const copyRetryMs = { first: 500, most: 10_000 } as const;
-/** While copies fail, a backup counts as the next daily one once the last of those is older than this. */
+/** While copies fail or gaps repeat, a backup counts as the next daily one once the last of those is this old. */
 export const copyRetryAgeMsMax = 23 * 60 * 60 * 1_000;
 /** Idle timeout of a connection. */
 export const idleMsMax = 60_000;

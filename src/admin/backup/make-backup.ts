@@ -30,7 +30,7 @@ import { downloadSnapshot } from "./download-snapshot.ts";
 import { withoutEncryptedSuffix } from "./encryption.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
 import { findDivergence } from "./histories.ts";
-import { clockErrorMsMax, copyRetryAgeMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
+import { clockErrorMsMax, copyRetryAgeMsMax, gapBackupsMax, namingWaitMsMax, retryMs } from "./limits.ts";
 import { listCopies, toStem } from "./list-copies.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
@@ -60,7 +60,7 @@ export interface BackupOptions {
   readonly storeLog: StoreLog;
   readonly signal: AbortSignal;
   /** Set if the cluster's history is known not to continue the recorded changes. */
-  readonly isNewHistory?: boolean;
+  readonly isAfterGap?: boolean;
   /** Set if the cluster has other data than what was recorded at the same revision. */
   readonly isFork?: boolean;
   /** See `Backup`. The first backup of a history is always a regular one. */
@@ -248,14 +248,18 @@ async function makeBackup(
   const { revision } = restored.store;
   const previous = earlier.find(isInOrder);
   const state = await recallCluster(directory.path);
-  const isBreak = options.isNewHistory === true || describeBreak(state?.view, source.view) !== undefined;
+  const isReplaced = describeBreak(state?.view, source.view) !== undefined;
+  const isBreak = options.isAfterGap === true || isReplaced;
   const isStale = source.failure !== undefined && previous !== undefined && !isBreak;
   const entry = createBackupEntry(chooseTime(takenAt, { last, reporter }), revision);
   const [before, now] = [state?.view?.clusterId, source.view?.clusterId];
   const isOtherCluster = options.isFork || (before !== undefined && now !== undefined && before !== now);
   const divergedAt = isStale ? undefined : findDivergence(entry, { earlier: known, recorded, isOtherCluster });
   const hasDiverged = divergedAt !== undefined && divergedAt !== previous?.divergedAt;
-  const isNewHistory = isBreak || hasDiverged || revision < (previous?.revision ?? 0);
+  // A real gap leaves the recording behind the snapshot. Otherwise the cluster has lost what was recorded.
+  const isSetBack = options.isAfterGap === true && (await isReachedByChanges(directory.path, entry));
+  const isNewHistory = isReplaced || hasDiverged || isSetBack || revision < (previous?.revision ?? 0);
+  const isNewRecording = isBreak || isNewHistory;
   const doubt = comparison.kind === "verified" ? undefined : comparison.reason;
   const backup: Backup = {
     ...entry,
@@ -267,10 +271,10 @@ async function makeBackup(
     // The state is written first, so that the recorder never mistakes the new backup for part of the old history.
     await actAs(directory.owner, () =>
       writeClusterState(directory.path, {
-        view: source.view ?? (isNewHistory ? undefined : state?.view),
+        view: source.view ?? (isNewRecording ? undefined : state?.view),
         configured: target.connect.clientOptions.endpoints,
         backup: backup.name,
-        historySinceMs: isNewHistory ? backup.takenAtMs : (state?.historySinceMs ?? 0),
+        historySinceMs: isNewRecording ? backup.takenAtMs : (state?.historySinceMs ?? 0),
         isContinuous: settings.isContinuous,
       }),
     );
@@ -280,13 +284,17 @@ async function makeBackup(
   return { backup, endpoint: source.endpoint, sizeBytes, restored, doubt };
 }
 
-/** Whether the run repeats one whose copy has failed. Before version 252, systemd does not say that it is a retry. */
+/**
+ * Whether the day has its regular backup, and this one is only due to a gap or to a failed copy. Before version 252,
+ * systemd does not say that a run is a retry.
+ */
 async function isRepetition(
   { path }: BackupDirectory,
-  { earlier, clock, settings, skipsCopy }: Attempt & { readonly earlier: readonly Backup[] },
+  { earlier, clock, settings, skipsCopy, isAfterGap }: Attempt & { readonly earlier: readonly Backup[] },
 ): Promise<boolean> {
   const regular = earlier.find(({ isInterim }) => !isInterim);
-  if (skipsCopy || !settings.copies || regular === undefined || !(await readCopyFailure(path))) return false;
+  const isExtra = isAfterGap || (!skipsCopy && settings.copies && (await readCopyFailure(path)));
+  if (!isExtra || regular === undefined) return false;
   return Math.abs(clock.date().getTime() - (await describeBackup(path, regular)).takenAtMs) <= copyRetryAgeMsMax;
 }
 
@@ -301,15 +309,20 @@ async function prune(directory: BackupDirectory, backup: Backup, settings: Backu
   return pruning;
 }
 
-/** Every recorded revision stays restorable: a snapshot whose changes follow a gap becomes a regular backup. */
+/**
+ * Changes that follow a gap cannot be restored without their snapshot, so such snapshots have a limit of their own.
+ * Beyond it, they are removed with their changes: keeping them would either fill the disk or displace whole days.
+ */
 async function limitInterimBackups(directory: BackupDirectory): Promise<void> {
   const backups = await directory.list();
   const files = await listChangeFiles(directory.path);
+  let afterGaps = 0;
   for (const backup of selectSurplusInterim(backups)) {
     const hasBase = backups.some((base) => isInOrder(base) && base.name < backup.name);
-    if (hasBase && (await isReachedByChanges(directory.path, backup))) await directory.dropSnapshot(backup);
-    else if (hasBase && !files.some((file) => file.backup === backupStem(backup.name))) await directory.remove(backup);
-    else await directory.promote(backup);
+    const hasChanges = files.some((file) => file.backup === backupStem(backup.name));
+    if (!hasBase) await directory.promote(backup);
+    else if (await isReachedByChanges(directory.path, backup)) await directory.dropSnapshot(backup);
+    else if (!hasChanges || ++afterGaps > gapBackupsMax) await directory.remove(backup);
   }
 }
 

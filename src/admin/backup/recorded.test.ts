@@ -211,7 +211,9 @@ test("after a cluster has started empty, only a revision or an earlier time choo
   const directory = await directoryWith(t, old, empty);
   const both = /different histories.*\n.*revisions 1 to 3: --revision 3\n.*revisions 3 to 5: --revision 5$/;
   await assert.rejects(revisionOf(directory, { kind: "latest" }), both);
-  await assert.rejects(revisionOf(directory, { kind: "time", atMs: seconds(13) }), both);
+  const named = /different histories.*\n.*--revision 3\n.*--revision 5\n.*as it was at .*:13Z: --revision 2$/;
+  await assert.rejects(revisionOf(directory, { kind: "time", atMs: seconds(13) }), named);
+  await assert.rejects(revisionOf(directory, { kind: "time", atMs: seconds(15) }), both);
   assert.deepEqual(await revisionOf(directory, { kind: "time", atMs: seconds(3) }), [3, 4]);
   assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 5 }), [3, 5]);
   assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 3 }), [1, 3]);

@@ -160,7 +160,7 @@ export async function choosePoint(
   const names = [...local, ...elsewhere];
   const backups = parseBackups(names).map((backup, _, all): Base => ({ ...backup, end: findEnd(all, backup) }));
   if (backups.length === 0) throw new Error(`${directory} has no backup`);
-  if (target.kind === "time") return atTime(directory, { names, backups }, target.atMs);
+  if (target.kind === "time") return atUnambiguousTime(directory, { names, backups }, target.atMs);
   if (target.kind === "latest")
     await rejectRivals(directory, (await findRehearsal(directory, backups)) ?? findRivals(backups), backups);
   const base = findBase(backups, target);
@@ -268,12 +268,29 @@ async function replayTo(directory: string, backup: Backup, revision: number): Pr
   );
 }
 
-async function atTime(
-  directory: string,
-  { names, backups }: { readonly names: readonly string[]; readonly backups: readonly Base[] },
-  atMs: number,
-): Promise<ChosenPoint> {
-  await rejectRivals(directory, findRivals(backups.filter(({ takenAtMs }) => takenAtMs <= atMs)), backups);
+interface Listing {
+  readonly names: readonly string[];
+  readonly backups: readonly Base[];
+}
+
+/**
+ * A time in a later history may be one at which the data was already lost. Not even a running cluster tells which
+ * history is meant, because a member that starts empty keeps its cluster ID. The error has the revision instead.
+ */
+async function atUnambiguousTime(directory: string, listing: Listing, atMs: number): Promise<ChosenPoint> {
+  const { backups } = listing;
+  const rivals = findRivals(backups.filter(({ takenAtMs }) => takenAtMs <= atMs));
+  await rejectRivals(directory, rivals, backups).catch(async (error: Error) => {
+    const point = await atTime(directory, listing, atMs).catch(() => undefined);
+    const same = point && (await atRevision(directory, backups, point.revision).catch(() => undefined));
+    if (same === undefined || same.backup !== point?.backup || !rivals[0]!.includes(same.backup)) throw error;
+    const choice = `the first of these, as it was at ${formatTime(atMs)}: --revision ${same.revision}`;
+    throw new SeveralHistoriesError(`${error.message}\n  ${choice}`);
+  });
+  return atTime(directory, listing, atMs);
+}
+
+async function atTime(directory: string, { names, backups }: Listing, atMs: number): Promise<ChosenPoint> {
   const stems = selectTimeWindow(names, atMs);
   const files = (await listChangeFiles(directory)).filter(({ backup }) => stems.has(backup));
   const found = await findRevisionAt(atMs, { directory, files });

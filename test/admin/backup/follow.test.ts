@@ -95,6 +95,38 @@ test("a compaction that was faster than the recorder is reported, and followed b
   await assert.rejects(choosePoint(place.path, { kind: "revision", revision: 4 }), /nothing was recorded|not recorded/);
 });
 
+test("backups after a burst of gaps displace nothing and are limited, and each day displaces one", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const run = commandsFor(server.endpoint);
+  await place.backUp(server.endpoint);
+  await run("put", "a", "1");
+  await place.backUp(server.endpoint);
+  let revision = 2;
+  const recordAfterGap = async (): Promise<void> => {
+    for (const value of ["1", "2"]) await run("put", "a", value);
+    revision += 2;
+    await run("compaction", `${revision}`);
+    const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint, flags: ["--keep=2"] });
+    await recording.begun(revision);
+    await run("put", "a", "recorded");
+    await recording.until(++revision);
+    await recording.stop();
+  };
+  const kept = async () => (await listBackups(place.path)).map((one) => `${one.revision}${one.isInterim ? "i" : ""}`);
+  const passDay = async (): Promise<void> => {
+    for (const { name } of await listBackups(place.path)) await utimes(join(place.path, name), 1, 1);
+  };
+  for (let n = 0; n < 7; n++) await recordAfterGap();
+  assert.deepEqual(await kept(), ["22i", "19i", "16i", "13i", "10i", "7i", "2", "1"]);
+  assert.equal((await choosePoint(place.path, { kind: "revision", revision: 8 })).backup.revision, 7);
+  assert.equal((await place.names()).join().includes("-r4."), false);
+  await passDay().then(recordAfterGap);
+  assert.deepEqual(await kept(), ["25", "22i", "19i", "16i", "13i", "10i", "7i", "2"]);
+  await passDay().then(recordAfterGap);
+  assert.deepEqual(await kept(), ["28", "25"]);
+});
+
 test("with TLS and users, and a certificate that is replaced while the recorder runs", async (t) => {
   const folder = await temporaryDirectory(t);
   const ca = new RsaCa(folder);
@@ -163,7 +195,7 @@ test("changes of users are backed up, without displacing a backup or a recorded 
   // After a gap in the recording, the next snapshot is needed.
   await rm(join(place.path, (await place.names()).find((name) => /-r3\..*changes$/.test(name))!));
   await change("role add d");
-  assert.deepEqual(await kept(), ["7i", "6i", "5i", "4", "1"]);
+  assert.deepEqual(await kept(), ["7i", "6i", "5i", "4i", "1"]);
 
   const last = await place.backUp(server.endpoint, ["--keep=1"]);
   assert.deepEqual(
