@@ -1,16 +1,20 @@
-// The repository as a dependency: npm installs it from a tarball and from git, in clean directories outside the
-// checkout.
+// The repository and the client's package as dependencies: npm installs them from a tarball and from git, in clean
+// directories outside the checkout.
 // @reads tree
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmod, cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { chmod, cp, mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
+import { build } from "esbuild";
+import * as library from "../src/client/library/index.ts";
 import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
+import { identity } from "./package/identity.ts";
+import { packClient } from "./release/pack-client.ts";
 
 const root = join(import.meta.dirname, "..");
 const programs = ["etcd", "etcdctl", "etcdutl"];
@@ -109,7 +113,33 @@ async function assertUsable(place: Place, node: string): Promise<void> {
   assert.equal(await run(place, node, join("built", "common.cjs")), "closed\n");
 }
 
-test("a tarball contains the programs, which run on the machine's own Node, and the library", async (t) => {
+/** Installs only the client, with the machine's own Node, and uses it with a member of the appliance in `appliance`. */
+async function assertClientAlone(cwd: string, { source, appliance }: { source: string; appliance: string }) {
+  await run({ cwd }, "npm", "install", ...quick, "--engine-strict", source);
+  const installed = (await readdir(join(cwd, "node_modules"))).filter((name) => !name.startsWith("."));
+  assert.deepEqual(installed, ["etcd-appliance-client"]);
+  const kibibytes = Number.parseInt(await run({ cwd }, "du", "-sk", "--apparent-size", "node_modules"), 10);
+  assert.ok(kibibytes < 3_000, `${kibibytes} KiB`);
+  await cp(join(root, "test/client/library/project"), cwd, { recursive: true });
+  await writeFile(join(cwd, "package.json"), '{ "private": true, "type": "module" }\n');
+  const testing = join(appliance, "node_modules/etcd-appliance/dist/npm/lib/testing.js");
+  const types = JSON.stringify(join(dirname(testing), "../types/client/test-member/index.js"));
+  await writeFile(join(cwd, "testing.d.ts"), `export * from ${types};`);
+  await mkdir(join(cwd, "built"));
+  await writeFile(join(cwd, "built", "testing.js"), `export * from ${JSON.stringify(testing)};`);
+  for (const name of ["main.ts", "common.cts"]) {
+    const text = (await readFile(join(cwd, name), "utf8")).replace("etcd-appliance/testing", "./testing.js");
+    await writeFile(join(cwd, name), text.replace("etcd-appliance/client", "etcd-appliance-client"));
+  }
+  const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
+  await run({ cwd }, process.execPath, compiler, "--types", "", "--lib", "es2022,dom");
+  assert.match(await run({ cwd }, "node", "built/main.js"), /^stored 5\nseen 5\nlocked 42\nrefused FUTURE_REVISION/);
+  assert.equal(await run({ cwd }, "node", "built/common.cjs"), "closed\n");
+  await build({ absWorkingDir: cwd, entryPoints: ["common.cts"], outfile: "one.cjs", bundle: true, platform: "node" });
+  assert.equal(await run({ cwd }, "node", "one.cjs"), "closed\n");
+}
+
+test("tarballs contain the programs, which run on the machine's own Node, and the library", async (t) => {
   const parent = await temporaryDirectory(t);
   await run({ cwd: root }, "npm", "pack", "--loglevel=error", "--pack-destination", parent);
   const tarball = (await readdir(parent)).find((name) => name.endsWith(".tgz"));
@@ -136,6 +166,40 @@ test("a tarball contains the programs, which run on the machine's own Node, and 
   );
   assert.equal(await assertWorking({ cwd, path: dirname(process.execPath) }), process.version);
   await assertUsable({ cwd }, process.execPath);
+
+  // The client's projects run on the machine's own Node, which may be too old for their member.
+  const shipped = join("node_modules", `node-linux-${process.arch}`);
+  await symlink(join(root, shipped), join(cwd, shipped));
+  const pack = async (name: string) => {
+    const outDir = await cleanDirectory(parent, name);
+    return packClient({ outDir, work: outDir, epoch: 1_000_000_000 });
+  };
+  const client = await pack("release");
+  await t.test("the client's archive and bundle are reproducible", async () => {
+    const again = await pack("again");
+    for (const kind of ["archive", "bundle"] as const) {
+      assert.ok((await readFile(client[kind])).equals(await readFile(again[kind])), kind);
+    }
+  });
+  await t.test("the client alone, from its archive", async () => {
+    await assertClientAlone(await cleanDirectory(parent, "archive"), { source: client.archive, appliance: cwd });
+  });
+  await t.test("the client alone, from a git URL", async () => {
+    const [tag, repository] = [`client-${identity.version}`, await cleanDirectory(parent, "repository")];
+    const git = (...args: string[]) => run({ cwd: repository }, "git", ...args);
+    await git("init", "--quiet");
+    await git("-c", "user.name=t", "-c", "user.email=t@localhost", "commit", "--allow-empty", "--message", "other");
+    await git("fetch", client.bundle, "tag", tag);
+    const source = `git+file://${repository}#${tag}`;
+    await assertClientAlone(await cleanDirectory(parent, "git"), { source, appliance: cwd });
+  });
+  await t.test("a program with both packages gets the same classes from them", async () => {
+    const cwd = await cleanDirectory(parent, "both");
+    await run({ cwd }, "npm", "install", ...quick, "--omit=optional", archive, client.archive);
+    const program = `import * as a from "etcd-appliance/client"; import * as b from "etcd-appliance-client";
+      console.log(Object.keys(a).filter((name) => a[name] !== undefined && a[name] === b[name]).join());`;
+    assert.equal(await run({ cwd }, "node", "--input-type=module", "-e", program), `${Object.keys(library).join()}\n`);
+  });
 });
 
 test("an installation from git builds the programs, and brings a Node if the machine's is too old", async (t) => {

@@ -31,7 +31,8 @@ const threadCodeBeside = {
   },
 };
 
-const plugins = [threadCodeBeside, commitInside(formatCommit(findCommit(root)))];
+const commit = formatCommit(findCommit(root));
+const plugins = [threadCodeBeside, commitInside(commit)];
 
 await rm(target, { recursive: true, force: true });
 await build({
@@ -54,12 +55,15 @@ const { bundleConsolePage } = await import("./build/console-page.mjs");
 const page = await bundleConsolePage(join(target, "lib", "console"));
 const { buildLibrary } = await import("./build/library.mjs");
 await buildLibrary({ root, target });
+const { buildClientPackage } = await import("./build/client-package.mjs");
+const client = await buildClientPackage({ root, target, commit });
 const { buildTestMember } = await import("./build/test-member.mjs");
 const member = await buildTestMember({ root, target, plugins });
-const bundled = findBundledPackages([page, member]);
+const bundled = findBundledPackages([page, member, client]);
 await writeLicenses(join(target, "lib"), bundled);
 // Not packed: `npm run release` reads it for the SBOM.
-await writeFile(join(target, "bundled-packages.json"), JSON.stringify(bundled));
+const contents = { appliance: bundled, client: findBundledPackages([client]) };
+await writeFile(join(target, "bundled-packages.json"), JSON.stringify(contents));
 await mkdir(join(target, "bin"));
 const script = insertNodeFlags(await readFile(join(root, "packaging", "npm", "launcher"), "utf8"));
 for (const name of programs) {

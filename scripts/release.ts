@@ -1,6 +1,6 @@
 // `npm run release [-- --out <dir>] [--signing-key <key>]`: creates dist/release/<version> with the deb, rpm, tarball
-// and image of each architecture, the npm package, source maps, an SBOM, a report of the checks and SHA256SUMS. With a
-// key, the directory is also a repository for apt and dnf. See docs/how-to/release.md.
+// and image of each architecture, the npm packages, source maps, an SBOM, a report of the checks and SHA256SUMS. With
+// a key, the directory is also a repository for apt and dnf. See docs/how-to/release.md.
 import { readFile, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -20,6 +20,7 @@ import {
   levelDbComponents,
   nodeComponents,
 } from "./release/components.ts";
+import { packClient } from "./release/pack-client.ts";
 import { packSourceMaps } from "./release/pack-source-maps.ts";
 import { type Staging, writeRelease } from "./release/release-directory.ts";
 import { repositoryTools, writeRepositories } from "./release/repositories.ts";
@@ -64,13 +65,19 @@ async function buildArchitecture(machine: Architecture, build: Build): Promise<A
   return artefacts;
 }
 
-/** Its contents leave out the dependencies that npm installs beside it. */
-async function buildNpmPackage({ outDir }: Staging): Promise<Artefact> {
+/** The appliance's contents leave out the dependencies that npm installs beside it. The client has none. */
+async function buildNpmPackages(build: Build): Promise<Artefact[]> {
+  const { outDir } = build;
   // Without scripts, npm would pack whatever an earlier build has left in dist/npm.
   await run("npm", ["pack", "--ignore-scripts=false", "--pack-destination", outDir], { cwd: root });
-  const bundled = JSON.parse(await readFile(join(root, "dist/npm/bundled-packages.json"), "utf8")) as string[];
-  const path = join(outDir, `etcd-appliance-${identity.version}.tgz`);
-  return announce({ path, type: "file", contents: bundled.map(bundledComponent) });
+  const text = await readFile(join(root, "dist/npm/bundled-packages.json"), "utf8");
+  const { appliance, client } = JSON.parse(text) as Record<"appliance" | "client", string[]>;
+  const describe = (path: string, bundled: readonly string[]): Artefact =>
+    announce({ path, type: "file", contents: bundled.map(bundledComponent) });
+  return [
+    describe(join(outDir, `etcd-appliance-${identity.version}.tgz`), appliance),
+    ...Object.values(await packClient(build)).map((path) => describe(path, client)),
+  ];
 }
 
 async function main(): Promise<void> {
@@ -100,7 +107,7 @@ async function main(): Promise<void> {
     // Fails early if the output is inside the tree and not ignored.
     checkUnchanged();
     const build = { ...staging, dist, bundled: bundled.map(bundledComponent), epoch: commit.epoch };
-    const artefacts = [await buildNpmPackage(staging)];
+    const artefacts = await buildNpmPackages(build);
     // All must have ended before a failure removes their directory.
     for (const result of await Promise.allSettled(architectures.map((machine) => buildArchitecture(machine, build)))) {
       if (result.status === "rejected") throw result.reason;

@@ -1,7 +1,9 @@
 // Builds what other projects import from the package: JavaScript for Node >= 20, and types that need nothing else.
 //
-//   lib/client.js, lib/testing.js, lib/guard.js, lib/chunk-*.js
+//   lib/testing.js, lib/guard.js, lib/chunk-*.js
 //   types/client/library/*.d.ts, types/client/test-member/*.d.ts
+//
+// lib/client.js comes from client-package.mjs.
 import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -10,15 +12,21 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-/** Name in the package to directory in src/, whose index.ts has the public names. */
-const entries = { client: "client/library", testing: "client/test-member" };
+/** The directories in src/ whose index.ts has public names. */
+const entries = ["client/library", "client/test-member"];
+
+const clientBeside = {
+  name: "client-beside",
+  setup({ onResolve }) {
+    onResolve({ filter: /\/library\/index\.ts$/ }, () => ({ path: "./client.js", external: true }));
+  },
+};
 
 /** `target`: the directory that gets `lib` and `types`. */
 export async function buildLibrary({ root, target }) {
-  const sources = Object.entries(entries).map(([name, directory]) => [name, `src/${directory}/index.ts`]);
   await build({
     absWorkingDir: root,
-    entryPoints: { ...Object.fromEntries(sources), guard: "src/client/test-member/guard.ts" },
+    entryPoints: { testing: "src/client/test-member/index.ts", guard: "src/client/test-member/guard.ts" },
     outdir: join(target, "lib"),
     bundle: true,
     // Dependencies are installed by npm.
@@ -28,6 +36,7 @@ export async function buildLibrary({ root, target }) {
     platform: "node",
     target: "node20",
     chunkNames: "chunk-[hash]",
+    plugins: [clientBeside],
     logLevel: "warning",
   });
   await writeTypes(join(target, "types"));
@@ -43,7 +52,7 @@ async function writeTypes(target) {
     const { status } = spawnSync(process.execPath, args, { stdio: "inherit" });
     if (status !== 0) throw new Error("Cannot write the types of the library: tsc failed");
     const done = new Set();
-    for (const directory of Object.values(entries)) {
+    for (const directory of entries) {
       await copyTypes(join(all, directory, "index.d.ts"), { all, target, done });
     }
   } finally {

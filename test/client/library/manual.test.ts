@@ -50,6 +50,7 @@ test("the examples of the manual", async (t) => {
       noUnusedLocals: false,
       typeRoots: [join(root, "node_modules/@types")],
       paths: {
+        "etcd-appliance-client": [join(root, "src/client/library/index.ts")],
         "etcd-appliance/client": [join(root, "src/client/library/index.ts")],
         "etcd-appliance/testing": [join(root, "src/client/test-member/index.ts")],
       },

@@ -2,6 +2,7 @@
 import { registerHooks } from "node:module";
 
 const sources: Readonly<Record<string, string>> = {
+  "etcd-appliance-client": "../../../src/client/library/index.ts",
   "etcd-appliance/client": "../../../src/client/library/index.ts",
   "etcd-appliance/testing": "../../../src/client/test-member/index.ts",
 };
