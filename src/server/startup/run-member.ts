@@ -96,7 +96,11 @@ async function prepareProcess(resolution: RunResolution, deps: StartDeps) {
   const logger = log.logger("server/startup/run-member.ts");
   describeStart(resolution, logger);
   limitGarbage();
-  accelerateCrc32c((await import("@node-rs/crc32")).crc32c);
+  // npm installs the package's binary as an optional dependency, so it may be missing.
+  await import("@node-rs/crc32").then(
+    ({ crc32c }) => accelerateCrc32c(crc32c),
+    (error: unknown) => logger.warn("cannot load the native CRC-32C; using a slower one", { error: String(error) }),
+  );
   if (settings.proxy !== "off") {
     const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };
     logger.warn("--proxy has no effect: the data directory holds a member", reason);
