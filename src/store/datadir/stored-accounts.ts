@@ -8,7 +8,7 @@ import { decodeLogRequest } from "../snapshot/index.ts";
 import { readPastDamage } from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { exists } from "./new-directory.ts";
-import { openStoreFile } from "./store-file.ts";
+import { openSnapshot } from "./open-snapshot.ts";
 
 export type StoredAccounts = Pick<
   AuthStore,
@@ -19,7 +19,7 @@ const authBuckets = ["auth", "authUsers", "authRoles"] as const;
 
 /** Does not verify the checksum. @throws {Error} */
 export async function readSnapshotAccounts(path: string): Promise<StoredAccounts> {
-  const file = await openStoreFile(path);
+  const file = await openSnapshot(path);
   try {
     const names = await file.bolt.bucketNames();
     const buckets = new Map<string, BucketEntry[]>();
