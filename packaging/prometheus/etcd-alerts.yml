@@ -126,6 +126,12 @@ groups:
         annotations:
           summary: "etcd: {{ $labels.instance }} rejects writes because of a CORRUPT alarm"
           description: "The alarm applies to all members. etcdctl doctor --cluster names the one whose data differs."
+      - alert: EtcdDataKept
+        expr: etcd_server_condition{job=~".*etcd.*", code="data-kept"} == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} has kept a backend with writes that the cluster may lack"
+          description: "etcdctl doctor names its path, and the next step."
       - alert: EtcdDataRepaired
         expr: etcd_server_condition{job=~".*etcd.*", code="data-repaired"} == 1
         labels: { severity: warning }

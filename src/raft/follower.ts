@@ -2,7 +2,8 @@ import { hup } from "./campaign.ts";
 import { type Core, type FollowerState, hex } from "./core.ts";
 import { RaftError } from "./errors.ts";
 import { membershipFrom } from "./membership.ts";
-import { type ConfState, emptyData, type Message, MessageType, noMember } from "./types.ts";
+import { compareHistories, type HistoryVerdict, type TermMark } from "./term-marks.ts";
+import { type ConfState, emptyData, type Message, MessageType, noMember, type Snapshot } from "./types.ts";
 
 /** Handles a message of this term as follower. */
 export function stepFollower(core: Core, follower: FollowerState, message: Message): void {
@@ -111,16 +112,15 @@ function handleHeartbeat(core: Core, message: Message): void {
   core.send({ type: MessageType.heartbeatResp, to: from, context });
 }
 
+export function judgeSnapshot({ log }: Core, end: Snapshot["metadata"], marks: readonly TermMark[]): HistoryVerdict {
+  const own = { marks: log.termMarks, end: { index: log.committed, term: log.term(log.committed) ?? 0 } };
+  return compareHistories(own, { marks, end });
+}
+
 function handleSnapshot(core: Core, message: Message): void {
   const { from, snapshot } = message;
   if (snapshot === undefined) return;
-  // Terms never decrease along a log. So if the leader has a later term at or before this member's commit index, it has
-  // another entry there. Term 0 is an unknown term, which proves nothing.
-  const { committed } = core.log;
-  const committedTerm = core.log.term(committed) || Number.POSITIVE_INFINITY;
-  if (message.entries.some(({ index, term }) => index <= committed && term > committedTerm)) {
-    throw conflictError(core, from);
-  }
+  if (judgeSnapshot(core, snapshot.metadata, message.entries) === "conflict") throw conflictError(core, from);
   const restored = restore(core, message);
   const index = restored ? core.log.lastIndex : core.log.committed;
   core.info(restored ? "restored a snapshot" : "ignored a snapshot", {
@@ -142,7 +142,7 @@ function restore(core: Core, message: Message): boolean {
     core.log.commitTo(index);
     return false;
   }
-  core.log.restore(snapshot);
+  core.log.restore(snapshot, message.entries);
   core.snapshot = snapshot;
   core.membership = membershipFrom(confState);
   return true;

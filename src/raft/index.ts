@@ -9,4 +9,5 @@ export type { DropReason, ProposeResult } from "./proposals.ts";
 export { RaftNode, type ReadIndexResult } from "./raft-node.ts";
 export type { Ready, SoftState } from "./ready.ts";
 export type { FollowerStatus, RaftStatus } from "./status.ts";
+export type { HistoryVerdict, TermMark } from "./term-marks.ts";
 export * from "./types.ts";

@@ -37,8 +37,8 @@ export const uncommittedBytesMax = 1024 * 1024 * 1024;
  */
 export const pendingReadsMax = 65_536;
 
-/** How many terms of its compacted entries a log remembers, the newest ones. */
-export const termStartsMax = 256;
+/** How many `TermMark`s a log remembers, the newest ones. A term has up to two. */
+export const termMarksMax = 512;
 
 /** Per-entry overhead in addition to its data: term, index, type and their tags on the wire, rounded up. */
 export const entryOverheadBytes = 24;

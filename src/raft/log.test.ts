@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../platform/base/testing/fast-check.ts";
-import { termStartsMax } from "./limits.ts";
+import { termMarksMax } from "./limits.ts";
 import { entryBytes, RaftLog } from "./log.ts";
 import { type Entry, emptyConfState, type Snapshot } from "./types.ts";
 
@@ -214,16 +214,13 @@ test("entries keep their data, but not the larger buffers that it arrived in", (
   );
 });
 
-test("a log remembers where the newest terms of its compacted entries began", () => {
+test("a log remembers where its newest terms began, also after a compaction", () => {
   const create = (terms: readonly number[]) => logOf(terms, terms.length, terms.length);
-  const compact = (log: RaftLog, index: number) => {
-    log.compact(index);
-    return log.termStarts.map((one) => `${one.term}/${one.index}${one.data}`);
-  };
+  const listStarts = (log: RaftLog) =>
+    log.termMarks.flatMap(({ term, index, data }) => (data.length === 0 ? `${term}/${index}` : []));
   const log = create([1, 1, 1, 3, 3, 4, 7]);
-  assert.deepEqual(compact(log, 2), ["1/1"]);
-  assert.deepEqual(compact(log, 3), ["1/1"]);
-  assert.deepEqual(compact(log, 6), ["1/1", "3/4", "4/6"]);
-  const many = compact(create(Array.from({ length: termStartsMax + 2 }, (_, at) => at + 1)), termStartsMax + 2);
-  assert.deepEqual([many.length, many[0]], [termStartsMax, "3/3"]);
+  log.compact(6);
+  assert.deepEqual(listStarts(log), ["1/1", "3/4", "4/6", "7/7"]);
+  const many = create(Array.from({ length: termMarksMax + 2 }, (_, at) => at + 1)).termMarks;
+  assert.deepEqual([many.length, many.at(-1)!.term], [termMarksMax, termMarksMax + 2]);
 });

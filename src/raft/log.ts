@@ -1,7 +1,8 @@
 import { assert } from "../platform/base/index.ts";
 import { EntryPacker } from "./entry-packer.ts";
-import { applyingBytesMax, committedBytesMax, entryOverheadBytes, termStartsMax } from "./limits.ts";
-import { type Entry, EntryType, emptyData, type Snapshot } from "./types.ts";
+import { applyingBytesMax, committedBytesMax, entryOverheadBytes } from "./limits.ts";
+import { addMarks, resumeMarks, type TermMark } from "./term-marks.ts";
+import { type Entry, EntryType, type Snapshot } from "./types.ts";
 
 interface RaftLogOptions {
   readonly committedBytesMax?: number;
@@ -52,7 +53,9 @@ export class RaftLog {
   #applyingBytes = 0;
   #batches: { readonly lastIndex: number; readonly bytes: number }[] = [];
   #pendingSnapshot: Snapshot | undefined;
-  #termStarts: Entry[] = [];
+  #termMarks: TermMark[] = [];
+  /** The last entry that `#termMarks` covers. */
+  #marked = 0;
 
   constructor(options: RaftLogOptions = {}) {
     this.#committedBytesMax = options.committedBytesMax ?? committedBytesMax;
@@ -69,12 +72,15 @@ export class RaftLog {
       readonly entries: readonly Entry[];
       readonly committed: number;
       readonly applied: number;
+      readonly termMarks?: readonly TermMark[] | undefined;
     },
     options: RaftLogOptions = {},
   ): RaftLog {
     const log = new RaftLog(options);
     log.#baseIndex = from.base.index;
     log.#baseTerm = from.base.term;
+    log.#termMarks = resumeMarks(from.termMarks ?? [], from.base);
+    log.#marked = from.base.index;
     log.#entries = [...from.entries];
     log.#bytes = countBytes(from.entries);
     log.#durable = log.lastIndex;
@@ -133,9 +139,24 @@ export class RaftLog {
     return this.#pendingSnapshot;
   }
 
-  /** The first entry of each term among those that this process has compacted, without its data. */
-  get termStarts(): readonly Entry[] {
-    return [...this.#termStarts];
+  /** The marks of the committed entries, including the compacted ones. */
+  get termMarks(): readonly TermMark[] {
+    this.#mark();
+    return [...this.#termMarks];
+  }
+
+  /** Also those of the entries that are not committed yet, which a snapshot may include by the time it is sent. */
+  get allTermMarks(): readonly TermMark[] {
+    const marks = [...this.termMarks];
+    for (const entry of this.#entries.slice(this.#committed - this.#baseIndex)) addMarks(marks, entry);
+    return marks;
+  }
+
+  #mark(): void {
+    const last = this.#termMarks.at(-1);
+    const isComplete = last !== undefined && last.data.length > 0 && this.matches(this.#committed, last.term);
+    if (isComplete) this.#marked = this.#committed;
+    while (this.#marked < this.#committed) addMarks(this.#termMarks, this.#entries[this.#marked++ - this.#baseIndex]!);
   }
 
   /** The term of the entry at `index`; undefined if it was compacted away or does not exist yet. */
@@ -284,7 +305,7 @@ export class RaftLog {
   }
 
   /** Replaces the whole log by a snapshot from the leader. */
-  restore(snapshot: Snapshot): void {
+  restore(snapshot: Snapshot, leadersMarks: readonly TermMark[] = []): void {
     const { index, term } = snapshot.metadata;
     assert(index > this.#committed, "a snapshot only moves the log forward");
     this.#entries = [];
@@ -297,6 +318,8 @@ export class RaftLog {
     this.#applyingBytes = 0;
     this.#batches = [];
     this.#pendingSnapshot = snapshot;
+    this.#termMarks = resumeMarks(leadersMarks, snapshot.metadata);
+    this.#marked = index;
   }
 
   /** Discards the entries up to and including `index`, which must have been applied. */
@@ -304,11 +327,7 @@ export class RaftLog {
     assert(index <= this.#applied, "only applied entries are compacted");
     if (index <= this.#baseIndex) return;
     const term = this.term(index)!;
-    for (let at = this.firstIndex; term > (this.#termStarts.at(-1)?.term ?? 0); at++) {
-      if (this.term(at) === this.#termStarts.at(-1)?.term) continue;
-      this.#termStarts.push({ index: at, term: this.term(at)!, type: EntryType.normal, data: emptyData });
-    }
-    this.#termStarts = this.#termStarts.slice(-termStartsMax);
+    this.#mark();
     this.#bytes -= countBytes(this.#entries, { to: index - this.#baseIndex });
     this.#entries = this.#entries.slice(index - this.#baseIndex);
     this.#baseIndex = index;

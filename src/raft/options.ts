@@ -44,21 +44,20 @@ export interface RaftOptions {
    */
   readonly sendsReplicatedIndex?: boolean;
   /**
-   * A snapshot message names the first compacted entry of each term in its field `entries`, which etcd leaves empty and
-   * ignores. They can show the receiver that the snapshot would replace another history.
+   * A snapshot message has the log's `TermMark`s in its field `entries`, which etcd leaves empty and ignores.
    * @default false, as etcd
    */
-  readonly sendsTermStarts?: boolean;
+  readonly sendsTermMarks?: boolean;
   /**
-   * The term in which this member gave up entries that it may have acknowledged. Its votes carry that term in their field
-   * `logTerm`, which etcd leaves 0 and ignores. Committed entries can be lost only by an election in which such a member
-   * votes, so the winner always learns of it.
+   * The term in which this member gave up entries that it may have acknowledged. Its votes carry that term in their
+   * field `logTerm`, which etcd leaves 0 and ignores. Committed entries can be lost only by an election in which such a
+   * member votes, so the winner always learns of it.
    * @default 0, for none
    */
   readonly lossTerm?: number;
   /**
-   * The data of a leader's first entry, if it knows of a `lossTerm` that is later than its last entry. A log that has an
-   * entry of that term or a later one has these data already. So they precede all that is proposed after the loss.
+   * The data of a leader's first entry, if it knows of a `lossTerm` that is later than its last entry. A log that has
+   * an entry of that term or a later one has these data already. So they precede all that is proposed after the loss.
    * @default empty, as in any other term
    */
   readonly dataAfterLoss?: Buffer;
@@ -94,7 +93,7 @@ export function settingsFrom(options: RaftOptions): RaftSettings {
     id: options.id,
     random: options.random,
     sendsReplicatedIndex: options.sendsReplicatedIndex ?? false,
-    sendsTermStarts: options.sendsTermStarts ?? false,
+    sendsTermMarks: options.sendsTermMarks ?? false,
     lossTerm: options.lossTerm ?? 0,
     dataAfterLoss: options.dataAfterLoss ?? emptyData,
     electionTicks: options.electionTicks ?? limits.electionTicksDefault,

@@ -1,6 +1,7 @@
 import { RaftError } from "./errors.ts";
 import { RaftLog } from "./log.ts";
 import type { RaftSettings } from "./options.ts";
+import type { TermMark } from "./term-marks.ts";
 import type { ConfState, Entry, HardState, Snapshot } from "./types.ts";
 
 /**
@@ -17,6 +18,8 @@ export interface PersistedState {
   readonly entries: readonly Entry[];
   /** The last index that the state machine has applied, or 0. Entries up to it are not handed out again. */
   readonly applied: number;
+  /** `RaftNode.termMarks` at some earlier time, if they were kept. */
+  readonly termMarks?: readonly TermMark[];
 }
 
 /** The hard state of a member that has never run. */
@@ -39,7 +42,7 @@ export function restoreLog(settings: RaftSettings, from: PersistedState): RaftLo
   require(committed <= index, "committed entries are missing", { committed, lastIndex: index });
   require(applied <= index, "applied entries are missing", { applied, lastIndex: index });
   require(from.hardState.term >= term, "the log is ahead of the term", { term: from.hardState.term, lastTerm: term });
-  return RaftLog.restored({ base, entries: from.entries, committed: Math.max(committed, applied), applied }, settings);
+  return RaftLog.restored({ ...from, base, committed: Math.max(committed, applied), applied }, settings);
 }
 
 function require(condition: boolean, reason: string, facts: { readonly [name: string]: number }): void {

@@ -2,7 +2,7 @@ import { assert } from "../platform/base/index.ts";
 import { hup } from "./campaign.ts";
 import { asConfChangeV2, leavesJoint } from "./conf-change.ts";
 import { Core } from "./core.ts";
-import { forwardTransfer } from "./follower.ts";
+import { forwardTransfer, judgeSnapshot } from "./follower.ts";
 import { followerUnreachable, snapshotSent, tickLeader, transferLeadership } from "./leader.ts";
 import { membershipFrom, toConfState } from "./membership.ts";
 import { type RaftOptions, settingsFrom } from "./options.ts";
@@ -14,12 +14,14 @@ import { applyConfChange } from "./reconfigure.ts";
 import { maybeCommit } from "./replication.ts";
 import { type RaftStatus, statusOf } from "./status.ts";
 import { step } from "./step.ts";
+import type { HistoryVerdict, TermMark } from "./term-marks.ts";
 import {
   type ConfChange,
   type ConfChangeV2,
   type ConfState,
   type Entry,
   EntryType,
+  emptyData,
   MessageType,
   noMember,
   type ReceivedMessage,
@@ -307,6 +309,23 @@ export class RaftNode {
     const covered = this.#core.snapshot?.metadata.index ?? 0;
     assert(index <= covered, "compacted entries are covered by the recorded snapshot");
     this.#core.log.compact(index);
+  }
+
+  /** To be stored with each snapshot, for `PersistedState`. */
+  get termMarks(): readonly TermMark[] {
+    return this.#core.log.termMarks;
+  }
+
+  /**
+   * Whether the leader that has sent this snapshot has this member's committed entries. `step` rejects only a conflict,
+   * so the caller must keep whatever the snapshot could otherwise destroy.
+   */
+  judgeSnapshot({ metadata }: Snapshot, { entries }: Pick<ReceivedMessage, "entries">): HistoryVerdict {
+    const marks = entries.map((entry) => ({ ...entry, data: entry.data ?? emptyData }));
+    const verdict = judgeSnapshot(this.#core, metadata, marks);
+    // A log that has the snapshot's last entry is not replaced.
+    const isReplaced = metadata.index > this.committedIndex && !this.#core.log.matches(metadata.index, metadata.term);
+    return isReplaced || verdict === "conflict" ? verdict : "included";
   }
 
   /** The term of an entry; undefined if it is compacted or does not exist. */

@@ -84,7 +84,7 @@ function maybeSendSnapshot(core: Core, to: bigint, progress: Progress): boolean 
   if (core.log.term(snapshot.metadata.index) === undefined) return false;
   core.info("sending a snapshot", { to: hex(to), snapshotIndex: snapshot.metadata.index });
   progress.becomeSnapshot(snapshot.metadata.index);
-  const entries = core.settings.sendsTermStarts ? core.log.termStarts : [];
+  const entries = core.settings.sendsTermMarks ? core.log.allTermMarks : [];
   core.send({ type: MessageType.snap, to, snapshot, entries });
   return true;
 }

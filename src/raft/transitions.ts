@@ -42,8 +42,8 @@ export function becomeCandidate(core: Core): void {
 }
 
 /**
- * Makes an elected candidate the leader, and appends an entry, normally an empty one. A leader learns which earlier entries are
- * committed only by committing an entry of its own term (raft paper 5.4.2 and 8).
+ * Makes an elected candidate the leader, and appends an entry, normally an empty one. A leader learns which earlier
+ * entries are committed only by committing an entry of its own term (raft paper 5.4.2 and 8).
  */
 export function becomeLeader(core: Core): void {
   assert(core.role.kind === "candidate", "only an elected candidate leads");

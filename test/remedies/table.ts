@@ -53,6 +53,7 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "data-disputed": testedIn(data),
   "data-diverged": testedIn(memberFaults, "server/repair/revert-majority.ts"),
   "data-failing-disk": testedIn(data),
+  "data-kept": testedIn("server/repair/reverted-majority.full.test.ts"),
   "data-repaired": noCommand,
   "data-repairing": testedIn(data),
   "database-fragmented": testedIn(upstream),

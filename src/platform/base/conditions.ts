@@ -4,6 +4,7 @@
 import type { DataCondition } from "./data-condition.ts";
 import { certificateExpiryCatalog, type Finding, type FindingCatalog, findingFactory } from "./finding.ts";
 import { humanBytes } from "./human-bytes.ts";
+import { shellQuote } from "./shell-quote.ts";
 
 export const conditionsPath = "/appliance/conditions";
 
@@ -145,6 +146,11 @@ export const memberConditionCatalog = {
   "data-disputed": describeData("no majority confirms its data"),
   "data-repairing": describeData("it is out of service"),
   "data-failing-disk": describeData("its disk is failing"),
+  "data-kept": (p: { path: string }) => ({
+    severity: "warning",
+    text: "has kept its former backend: the leader could not show that it has all writes of this member",
+    remedy: `if other members were reverted to older copies, see the manual's how-to/repair.md; otherwise run rm -r ${shellQuote(p.path)} on its machine`,
+  }),
   "data-repaired": (p: { repairs: number; reason: string }) => ({
     severity: "warning",
     text: `its data was repaired in the last 7 days (repairs: ${p.repairs})`,
@@ -212,7 +218,12 @@ export const proxyConditionCatalog = {
 
 export const createCondition = findingFactory({ ...memberConditionCatalog, ...proxyConditionCatalog });
 
-export function listDataConditions(about: string, { state, detail, remedy, repairs }: DataCondition): Finding[] {
+export function listDataConditions(about: string, condition: DataCondition): Finding[] {
+  const kept = (condition.keptBackends ?? []).slice(0, 1).map((path) => createCondition("data-kept", about, { path }));
+  return [...listIntegrity(about, condition), ...kept];
+}
+
+function listIntegrity(about: string, { state, detail, remedy, repairs }: DataCondition): Finding[] {
   if (state !== "intact") return [createCondition(`data-${state}`, about, { detail, remedy })];
   if (repairs.length === 0) return [];
   return [createCondition("data-repaired", about, { repairs: repairs.length, reason: repairs.at(-1)!.cause })];

@@ -13,4 +13,6 @@ export interface DataCondition {
   readonly remedy: string;
   /** The repairs of the last seven days, oldest first, by the wall clock. */
   readonly repairs: readonly { readonly atMs: number; readonly cause: string }[];
+  /** The paths of former backends that may have writes which the cluster lacks. Absent if there are none. */
+  readonly keptBackends?: readonly string[];
 }

@@ -14,6 +14,7 @@ export const markerNames = {
   moved: "MOVED",
   restored: "RESTORED",
   origin: "ORIGIN",
+  terms: "TERMS",
   conflict: "CONFLICT",
   repairing: "REPAIRING",
   repairs: "REPAIRS",

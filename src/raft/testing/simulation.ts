@@ -63,7 +63,7 @@ export class Simulation {
           preVote,
           checkQuorum,
           lazyCommit,
-          sendsTermStarts: true,
+          sendsTermMarks: true,
           inflightMessagesMax: 1 + this.#random.below(5),
           inflightBytesMax: 1 + this.#random.below(400),
           messageBytesMax: this.#random.below(200),

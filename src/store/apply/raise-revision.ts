@@ -7,8 +7,8 @@ import type { ReplicatedState } from "./replicated-state.ts";
 const { InternalRaftRequest, EmptyResponse } = etcdserverpb;
 
 /**
- * The data of that entry. Upstream etcd and releases up to 1.4 cannot apply it. So it is written only if the cluster has
- * no such member, and a member drops it from its log before one can join.
+ * The data of that entry. Upstream etcd and releases up to 1.4 cannot apply it. So it is written only if the cluster
+ * has no such member, and a member drops it from its log before one can join.
  */
 export const raiseEntryData: Buffer = InternalRaftRequest.encode(
   InternalRaftRequest.create({ raiseRevision: EmptyResponse.create() }),

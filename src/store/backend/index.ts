@@ -1,5 +1,6 @@
 export * from "./backend.ts";
 export { BackendError, NewerFormatError } from "./backend-error.ts";
+export { copyCheckpoint } from "./copy-checkpoint.ts";
 export { isDamage } from "./damage.ts";
 export { findBackendGap, type InspectedBackend, inspectBackend } from "./inspect-backend.ts";
 export type { MigrationProgress } from "./migrate.ts";

@@ -17,8 +17,18 @@ export async function putAll(host: ServiceHost, prefix: string, count: number): 
 export const has = async (host: ServiceHost, key: string) =>
   (await host.content()).keys.some((one) => one.startsWith(key));
 
+interface Variation {
+  readonly settings?: Record<string, string>;
+  /** The majority restarts before m3 returns. This is called while each of them is stopped. */
+  restarted?(host: ServiceHost): void;
+}
+
 /** Only m3 has the keys `newer…`. The others have written `later…` since they were reverted. m3 is starting. */
-export async function revertMajority(t: TestContext, laterWrites: number, settings: Record<string, string> = {}) {
+export async function revertMajority(
+  t: TestContext,
+  laterWrites: number,
+  { settings = {}, restarted }: Variation = {},
+) {
   const directory = await temporaryDirectory(t);
   const services = await ServiceManager.start(t, directory);
   const place = { directory, services, settings: { ETCD_ELECTION_TIMEOUT: "2000", ...settings } };
@@ -44,14 +54,20 @@ export async function revertMajority(t: TestContext, laterWrites: number, settin
     await Promise.all([m1.healthy(), m2.healthy()]);
   }
   await putAll(m1, "later", laterWrites);
+  if (restarted !== undefined) {
+    await Promise.all([m1.stop(), m2.stop()]);
+    for (const host of [m1, m2]) restarted(host);
+    for (const host of [m1, m2]) host.start();
+    await Promise.all([m1.healthy(), m2.healthy()]);
+  }
   const returnedAt = m3.log.end;
   m3.start();
 
-  const diagnose = async (): Promise<Finding | undefined> => {
+  const diagnose = async (wanted = "data-diverged"): Promise<Finding | undefined> => {
     const { stdout } = await m1.tryCtl([...m1.plainFlags, "doctor", "--cluster", "-w", "json"]);
-    return (JSON.parse(stdout) as Finding[]).find(({ code }) => code === "data-diverged");
+    return (JSON.parse(stdout) as Finding[]).find(({ code }) => code === wanted);
   };
-  const awaitFinding = () => eventually("doctor names the conflict", diagnose, hangTimeout);
+  const awaitFinding = () => eventually("doctor names the conflict", () => diagnose(), hangTimeout);
   /** Runs printed commands. The service has the name of its host. */
   const run = async (host: ServiceHost, commands: string): Promise<void> => {
     for (const command of commands.split(" && ")) {

@@ -373,7 +373,9 @@ export class Machine {
   #logger(): Logger {
     const { trace, count } = this.#deps;
     const log = (level: LogLevel) => (msg: string, fields?: LogFields) => {
-      if (/^(rebuilt the|repaired the member)/.test(msg)) count(msg);
+      if (/^(rebuilt the|repaired the member|raised the|kept a copy)/.test(msg)) count(msg);
+      // Only a repair can make a leader forget its terms.
+      if (msg.startsWith("kept a copy") && !this.#deps.repairsData) this.#deps.failed(this, new Error(msg));
       trace.add(`${this.name} ${level}: ${msg}${fields === undefined ? "" : ` ${inLine(fields)}`}`);
     };
     const nothing = (): void => undefined;

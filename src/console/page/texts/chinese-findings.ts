@@ -158,6 +158,10 @@ const translations: Translations = {
   "data-disputed": describeData("没有多数成员确认其数据"),
   "data-repairing": describeData("正在修复数据"),
   "data-failing-disk": describeData("磁盘出现故障"),
+  "data-kept": (p) => ({
+    text: "已保留原有的后端：无法确认领导者拥有该成员的全部写入",
+    remedy: `如果其他成员曾被还原到较旧的副本，请参阅手册的 how-to/repair.md；否则请在其机器上运行 rm -r ${p.path}`,
+  }),
   "data-repaired": (p) => ({
     text: `最近 7 天内其数据被修复过 ${p.repairs} 次`,
     remedy: `请检查其机器的磁盘和内存；最近一次的原因：${p.reason}`,

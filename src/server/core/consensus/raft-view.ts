@@ -41,7 +41,7 @@ export function createRaft(options: MemberOptions, { log, random, logger, lossTe
   const id = log.identity.memberId;
   const settings = { id, random, logger, preVote, electionTicks, heartbeatTicks: 1 };
   const limits = messageBytesMax === undefined ? {} : { messageBytesMax };
-  const extensions = { lazyCommit: true, sendsReplicatedIndex: true, sendsTermStarts: true };
+  const extensions = { lazyCommit: true, sendsReplicatedIndex: true, sendsTermMarks: true };
   const loss = { lossTerm, dataAfterLoss: raiseEntryData };
   return new RaftNode({ ...settings, ...limits, ...extensions, ...loss }, log.persisted);
 }

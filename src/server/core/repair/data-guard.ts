@@ -75,6 +75,7 @@ export class DataGuard {
     const state = this.#state;
     if (state.kind === "new") return;
     this.#scrubber.tick();
+    this.#deps.repair.kept.poll(this.#deps.repair.deps.clock.monotonicMs());
     if (state.kind !== "waiting") return;
     // New damage does not wait for the next comparison.
     const isUrgent = this.#retryMs === retryMsMin && !this.#isSettled;

@@ -4,6 +4,7 @@ import type { Clock, DataCondition, Disk, Logger } from "../../../platform/base/
 import type { Backend, MigrationProgress } from "../../../store/backend/index.ts";
 import type { DataPosition } from "../../peer/index.ts";
 import type { MemberDirs } from "../options/member-deps.ts";
+import { KeptBackends } from "../snapshots/kept-backends.ts";
 import type { DataFault } from "./data-fault.ts";
 import { type DataStatus, formatRemedy } from "./describe-decision.ts";
 import type { Facts } from "./facts.ts";
@@ -41,6 +42,7 @@ export const intact: DataStatus = { state: "intact", detail: "", remedy: "" };
 export class Repair {
   readonly deps: RepairDeps;
   readonly journal: RepairJournal;
+  readonly kept: KeptBackends;
   /** What the member reports to the others while its start waits. */
   position: DataPosition | undefined;
   /** Why the start could not replay the WAL. The running member does not restart to try that again. */
@@ -50,9 +52,15 @@ export class Repair {
   constructor(deps: RepairDeps) {
     this.deps = deps;
     this.journal = new RepairJournal(deps);
+    this.kept = new KeptBackends(deps);
   }
 
   get condition(): DataCondition {
+    const { paths } = this.kept;
+    return { ...this.#integrity, ...(paths.length > 0 && { keptBackends: paths }) };
+  }
+
+  get #integrity(): DataCondition {
     const repairs = this.journal.recent;
     if (this.#status.state !== "intact" || repairs.length <= this.#repairsMax) return { ...this.#status, repairs };
     const detail = `the disk is probably failing, as it needed ${repairs.length} repairs in 7 days: ${repairs.at(-1)!.cause}`;

@@ -9,7 +9,9 @@ import type { Cluster } from "../membership/cluster.ts";
 import type { Credentials } from "../options/credentials.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import type { Repair } from "../repair/repair.ts";
+import type { KeptBackends } from "../snapshots/kept-backends.ts";
 import type { StoreFiles } from "../snapshots/store-files.ts";
+import type { TermFile } from "../snapshots/term-file.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
 
@@ -27,6 +29,8 @@ export interface RuntimeDeps {
   /** Loads the state from a backend. */
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly storeFiles: StoreFiles;
+  readonly termFile: TermFile;
+  readonly keptBackends: KeptBackends;
   /** Without it, the data is neither checked nor repaired. */
   readonly repair?: Repair;
   /** Without it, only an operator ends a NOSPACE alarm. */

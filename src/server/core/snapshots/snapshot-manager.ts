@@ -10,10 +10,13 @@ import type { MemberOptions } from "../options/member-options.ts";
 import type { Peers } from "../peers/peers.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
+import type { KeptBackends } from "./kept-backends.ts";
 import { type AppliedPosition, RaftSnapshots } from "./raft-snapshots.ts";
+import { hasLatestWrites } from "./same-writes.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 import type { StoreFiles } from "./store-files.ts";
+import type { TermFile } from "./term-file.ts";
 
 interface SnapshotManagerDeps {
   readonly clock: Clock;
@@ -23,6 +26,8 @@ interface SnapshotManagerDeps {
   readonly cluster: Cluster;
   readonly state: LiveState;
   readonly storeFiles: StoreFiles;
+  readonly termFile: TermFile;
+  readonly keptBackends: KeptBackends;
   /** Loads the state from a backend. */
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly raft: RaftNode;
@@ -101,12 +106,21 @@ export class SnapshotManager {
   }
 }
 
-function createOwn(
-  options: MemberOptions,
-  { raft, log, state, cluster, clock, logger, failed }: SnapshotManagerDeps,
-  holdsLog: () => boolean,
-): RaftSnapshots {
-  const { wal, files } = log;
+/** The WAL supplies no entries from before its snapshot, so their marks are saved first. */
+function withMarks({
+  log: { files },
+  raft,
+  termFile,
+}: SnapshotManagerDeps): Pick<OpenedLog["files"], "purge" | "save"> {
+  return {
+    purge: (kept) => files.purge(kept),
+    save: (snapshot) => termFile.save(raft.termMarks).then(() => files.save(snapshot)),
+  };
+}
+
+function createOwn(options: MemberOptions, deps: SnapshotManagerDeps, holdsLog: () => boolean): RaftSnapshots {
+  const { raft, log, state, cluster, clock, logger, failed } = deps;
+  const [{ wal }, files] = [log, withMarks(deps)];
   const v2State = () => cluster.v2State();
   return new RaftSnapshots(
     { raft, wal, files, state, clock, logger, v2State, holdsLog, failed },
@@ -141,10 +155,12 @@ function createReceiver({ pageCacheBytesMax }: MemberOptions, deps: SnapshotMana
     raft,
     deliver: (message) => peers.deliver(message),
     wal: log.wal,
-    snapshotFiles: log.files,
+    snapshotFiles: withMarks(deps),
     storeFiles,
     applier,
     backend: () => state.backend,
+    hasLatestWrites: ({ store }) => hasLatestWrites(store, state.store),
+    keepBackend: () => deps.keptBackends.keep(state.backend),
     load: (backend) => {
       const half = Math.floor(pageCacheBytesMax / 2);
       state.store.limitPageCache(half);

@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
-import { emptyConfState, MessageType, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
+import {
+  emptyConfState,
+  type HistoryVerdict,
+  MessageType,
+  type ReceivedMessage,
+  type Snapshot,
+} from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { encodeV2State } from "../../../store/membership/index.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
@@ -73,7 +79,8 @@ async function makeWorld({ takes = true }: { takes?: boolean } = {}) {
   const storeFiles = storeFilesOn(disk);
   const found = await openLive();
   await fillRandomly(found, new SeededRandom(8), { requests: 20 });
-  const raft = { committedIndex: 20, firstIndex: 1 };
+  const evidence = { verdict: "included" as HistoryVerdict, hasWrites: false, hasRoom: true };
+  const raft = { appliedIndex: 20, committedIndex: 20, firstIndex: 1, judgeSnapshot: () => evidence.verdict };
   const delivered: ReceivedMessage[] = [];
   const steps: string[] = [];
   const receiver = new SnapshotReceiver({
@@ -93,6 +100,12 @@ async function makeWorld({ takes = true }: { takes?: boolean } = {}) {
       },
     },
     backend: () => found.live.backend,
+    hasLatestWrites: async () => evidence.hasWrites,
+    async keepBackend() {
+      if (!evidence.hasRoom) throw new Error("no room");
+      steps.push(`kept after ${delivered.length} messages`);
+      return "/kept";
+    },
     load: (backend) => loadState(backend, stateOptions),
     replace: (loaded: LoadedState) => {
       steps.push("replaced");
@@ -104,7 +117,7 @@ async function makeWorld({ takes = true }: { takes?: boolean } = {}) {
     logger: silentLogger,
   });
   const names = async () => (await disk.readDirectory("/snap")).map(({ name }) => name);
-  return { disk, found, raft, receiver, delivered, steps, names };
+  return { disk, found, raft, evidence, receiver, delivered, steps, names };
 }
 
 type LeadersSnapshot = Awaited<ReturnType<typeof leadersSnapshot>>;
@@ -269,4 +282,34 @@ test("a member that stops during the switch to a received state ends up with an 
   assert.ok(steps.includes("replaced"));
   await found.live.backend.commit({ sync: true });
   await restoring;
+});
+
+test("the backend is kept first, unless the terms or the writes show that the leader has its entries", async () => {
+  const { message, files } = await leadersSnapshot();
+  const cases = [
+    ["included", false, []],
+    ["unknown", true, []],
+    ["unknown", false, ["kept after 0 messages"]],
+    ["doubtful", true, ["kept after 0 messages"]],
+  ] as const;
+  for (const [verdict, hasWrites, expected] of cases) {
+    const { evidence, receiver, steps, delivered } = await makeWorld();
+    Object.assign(evidence, { verdict, hasWrites });
+    await receiver.receive(message, asFiles(inPieces(files, 30_000)));
+    assert.deepEqual([steps, delivered.length], [expected, 1], verdict);
+  }
+});
+
+test("a snapshot is rejected while a complete copy of the backend cannot be kept", async () => {
+  const { message, files } = await leadersSnapshot();
+  const { evidence, raft, receiver, delivered } = await makeWorld();
+  const receive = () => receiver.receive(message, asFiles(inPieces(files, 30_000)));
+  Object.assign(evidence, { verdict: "unknown", hasRoom: false });
+  await assert.rejects(receive(), /no room/);
+  [evidence.hasRoom, raft.appliedIndex] = [true, 19];
+  await assert.rejects(receive(), /applying its own log/);
+  assert.equal(delivered.length, 0);
+  raft.appliedIndex = 20;
+  await receive();
+  assert.equal(delivered.length, 1);
 });

@@ -13,7 +13,7 @@ import type { StoreFiles } from "./store-files.ts";
 
 interface SnapshotReceiverDeps {
   readonly ownId: bigint;
-  readonly raft: Pick<RaftNode, "committedIndex" | "firstIndex">;
+  readonly raft: Pick<RaftNode, "appliedIndex" | "committedIndex" | "firstIndex" | "judgeSnapshot">;
   /** Passes a message to the raft node, synchronously. */
   deliver(message: ReceivedMessage): void;
   readonly wal: Pick<Wal, "saveSnapshot">;
@@ -22,6 +22,10 @@ interface SnapshotReceiverDeps {
   readonly applier: Pick<EntryApplier, "replaceState">;
   /** The current backend. */
   backend(): Backend;
+  /** Whether a received state shows that it has the latest writes of the running one. */
+  hasLatestWrites(loaded: LoadedState): Promise<boolean>;
+  /** Durably copies the current backend. @returns the path of the copy */
+  keepBackend(): Promise<string>;
   /** Loads another state, beside the running one. */
   load(backend: Backend): Promise<LoadedState>;
   /** Replaces the running state, whose backend is superseded. */
@@ -113,7 +117,7 @@ export class SnapshotReceiver {
     try {
       const stored = await this.#store(snapshot, of.body);
       const { successor, bytes } = stored;
-      const prepared = await this.#prepare(stored);
+      const prepared = await this.#prepare(stored, of.message);
       logger.info("created a backend from the leader's snapshot", {
         "incoming-snapshot-index": prepared.index,
         "incoming-snapshot-size-bytes": bytes,
@@ -158,18 +162,39 @@ export class SnapshotReceiver {
    * Loads the successor before it is marked complete. Loading validates it, and a start after a crash may use any
    * complete successor.
    */
-  async #prepare({ snapshot, successor }: Stored): Promise<Prepared> {
+  async #prepare({ snapshot, successor }: Stored, message: ReceivedMessage): Promise<Prepared> {
     const { index, confState } = snapshot.metadata;
     try {
       // Check again, because the snapshot in a file stream may be newer than the snapshot in the raft message.
       this.#requireNamed(confState);
       const loaded = await this.#deps.load(successor.backend);
+      await this.#keepOwnWrites(snapshot, { message, loaded });
       await successor.complete();
       return { index, successor, loaded };
     } catch (error) {
       await successor.abandon().catch(() => undefined);
       throw error;
     }
+  }
+
+  /**
+   * Keeps a copy of the backend, unless the leader has shown that it has this member's committed entries. A conflict
+   * needs none, because it stops the member. Entries that are committed meanwhile come from this leader or a later one.
+   */
+  async #keepOwnWrites(
+    snapshot: Snapshot,
+    { message, loaded }: { readonly message: ReceivedMessage; readonly loaded: LoadedState },
+  ): Promise<void> {
+    const { raft, hasLatestWrites, keepBackend, logger } = this.#deps;
+    const verdict = raft.judgeSnapshot(snapshot, message);
+    if (verdict === "included" || verdict === "conflict") return;
+    if (raft.appliedIndex < raft.committedIndex) throw new SnapshotRejectedError("the member is applying its own log");
+    // Damaged values are no evidence either way.
+    if (verdict === "unknown" && (await hasLatestWrites(loaded).catch(() => false))) return;
+    logger.warn("kept a copy of the backend, as the leader's snapshot may lack writes of this member", {
+      path: await keepBackend(),
+      "commit-index": raft.committedIndex,
+    });
   }
 
   /** Passes the message to the raft node, and returns whether the node replaced its log by the snapshot. */

@@ -9,7 +9,9 @@ import type { MemberDeps, MemberDirs } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import { MemberRuntime, type RunningMember } from "../runtime/member-runtime.ts";
 import type { RuntimeDeps } from "../runtime/runtime-deps.ts";
+import { KeptBackends } from "../snapshots/kept-backends.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
+import { TermFile } from "../snapshots/term-file.ts";
 import { LiveState } from "../state-machine/live-state.ts";
 import { loadState } from "../state-machine/load-state.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
@@ -100,7 +102,11 @@ export async function startMember(
   const quotaAlarm = options.autoDisarmQuotaAlarm
     ? await QuotaAlarm.load({ ownId: identity.memberId, state, marker, logger })
     : undefined;
-  const runtime = new MemberRuntime(options, { ...deps, log, cluster, state, load, storeFiles, quotaAlarm });
+  const [termFile, keptBackends] = [new TermFile(disk, dirs), repair?.kept ?? new KeptBackends({ disk, dirs })];
+  await keptBackends.refresh();
+  const marked = { ...log, persisted: { ...log.persisted, termMarks: await termFile.read() } };
+  const parts = { cluster, state, load, storeFiles, termFile, keptBackends, quotaAlarm };
+  const runtime = new MemberRuntime(options, { ...deps, ...parts, log: marked });
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
   return runtime.start();

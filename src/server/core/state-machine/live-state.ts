@@ -17,8 +17,8 @@ import { stepKeysDefault } from "../options/limits.ts";
 import type { LoadedState } from "./load-state.ts";
 
 /**
- * `written` is undefined if the history has a gap: a snapshot has replaced the key space, or the revision was raised. Any
- * key may then have changed.
+ * `written` is undefined if the history has a gap: a snapshot has replaced the key space, or the revision was raised.
+ * Any key may then have changed.
  */
 export type ChangesListener = (revision: number, written: WriteResult | undefined) => void;
 
