@@ -233,3 +233,15 @@ test("reads of a sole voter are served at once, after its first commit", () => {
   node.readIndex(Buffer.from("second"));
   assert.equal(node.ready().readStates.length, 1);
 });
+
+test("a learner forgets a leader that is silent for an election timeout, and no other", () => {
+  const confState = { ...nothing.confState, voters: [2n], learners: [1n] };
+  const node = new RaftNode({ ...options, electionTicks: 10, random: { below: () => 0 } }, { ...nothing, confState });
+  for (let round = 0; round < 3; round++) {
+    node.step(messageFrom({ type: MessageType.heartbeat, to: 1n }, 2n, 1));
+    for (let ticks = 0; ticks < 9; ticks++) node.tick();
+    assert.equal(node.leader, 2n);
+  }
+  node.tick();
+  assert.deepEqual([node.leader, node.role, node.term], [0n, "follower", 1]);
+});

@@ -4,7 +4,7 @@ import { asConfChangeV2, leavesJoint } from "./conf-change.ts";
 import { Core } from "./core.ts";
 import { forwardTransfer, judgeSnapshot } from "./follower.ts";
 import { followerUnreachable, snapshotSent, tickLeader, transferLeadership } from "./leader.ts";
-import { membershipFrom, toConfState } from "./membership.ts";
+import { isVoter, membershipFrom, toConfState } from "./membership.ts";
 import { type RaftOptions, settingsFrom } from "./options.ts";
 import { type PersistedState, restoreLog } from "./persisted-state.ts";
 import { maybeLeaveJoint, normal, type ProposeResult, proposeHere } from "./proposals.ts";
@@ -156,9 +156,13 @@ export class RaftNode {
       return;
     }
     core.electionElapsed++;
-    if (core.promotable && core.electionElapsed >= core.electionTimeoutTicks) {
+    if (core.electionElapsed < core.electionTimeoutTicks) return;
+    if (core.promotable) {
       core.electionElapsed = 0;
       this.campaign();
+    } else if (!isVoter(core.membership, core.id)) {
+      // A learner never campaigns, so in etcd it reports a lost leader for ever.
+      this.forgetLeader();
     }
   }
 
