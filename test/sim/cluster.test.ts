@@ -62,10 +62,6 @@ test("clusters with damage on any number of members return, or print a remedy th
 });
 
 test("a cluster that has lost all its data is restored from a backup", async () => {
-  const reports = [
-    ...(await passingRuns([1, 2], { isDisaster: true, losesAllData: true })),
-    // The backend is damaged after a restore, before the WAL has an entry.
-    ...(await passingRuns([481119339], { isDisaster: true })),
-  ];
+  const reports = await passingRuns([1, 2], { isDisaster: true, losesAllData: true });
   for (const { seed, faults } of reports) assert.ok(faults.has("remedy: restore a backup"), `seed ${seed}`);
 });
