@@ -35,6 +35,8 @@ export interface ProcessInfo {
   readonly isAppliance: boolean;
   /** The appliance's release; undefined for upstream etcd and for releases that do not report it. */
   readonly release: string | undefined;
+  /** Whether it reports that another release is installed. */
+  readonly isRestartPending: boolean;
 }
 
 /**
@@ -216,7 +218,8 @@ export class ClusterAccess {
     const startedAtSeconds = metrics.get("process_start_time_seconds");
     if (startedAtSeconds === undefined) throw new Error(`${shown} has no start time at /metrics`);
     const release = findRelease(metrics);
-    return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization"), release };
+    const isRestartPending = metrics.get('etcd_server_condition{code="restart-pending"}') === 1;
+    return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization"), release, isRestartPending };
   }
 
   /**

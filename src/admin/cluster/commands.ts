@@ -10,6 +10,7 @@ import { readMachineId } from "../init/secure-cluster.ts";
 import { type Fact, known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { ClusterAccess, initialCheckMs } from "./cluster-access.ts";
+import { listLeft } from "./confirm-outcome.ts";
 import { listTargets, planTlsMove, type TlsMoveOptions } from "./enable-tls.ts";
 import { type GrowOptions, isAwaited, isOnLoopback, planGrow, selectMissing } from "./grow.ts";
 import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
@@ -19,11 +20,10 @@ import { observeCluster } from "./observe-cluster.ts";
 import { findTlsRoute } from "./observe-tls.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 import { prepareTask } from "./prepare-task.ts";
-import { locateRecoveryProgress, planRecovery, type RecoverOptions } from "./recover.ts";
+import { listUnrecovered, locateRecoveryProgress, planRecovery, type RecoverOptions } from "./recover.ts";
 import { locateRemovalProgress, planRemoval, type RemoveOptions } from "./remove.ts";
 import { formatOwnPeerUrl, locateReplaceProgress, planReplacement } from "./replace.ts";
-import { planOwnRestart, planRestart } from "./restart.ts";
-import { locateRestartProgress } from "./restart-progress.ts";
+import { listOutdated, planOwnRestart, planRestart } from "./restart.ts";
 import type { RestarterOptions } from "./restarter.ts";
 import { findSourceAddress } from "./source-address.ts";
 import type { Task } from "./steps.ts";
@@ -39,7 +39,13 @@ export async function prepareRemoval(access: ClusterAccess, options: RemoveOptio
     findProgressPath: () => locateRemovalProgress(options.settingsFile),
   });
   const hasSharedCa = await observe("the members' certificates", () => access.hasSharedCa(known(seen.members)));
-  return prepareTask(planRemoval({ ...seen, hasSharedCa }, options), access, options);
+  const plan = planRemoval({ ...seen, hasSharedCa }, options);
+  // Other machines may have died or joined since the plan, so only those that it names count.
+  const named = { ...options, names: plan.details.removed, isInverted: false, isDeadOnly: false, keepsProxies: false };
+  return {
+    ...(await prepareTask(plan, access, options)),
+    listUnmet: () => prepareRemoval(access, named).then(listLeft),
+  };
 }
 
 function observeCa(options: LocalOptions): Promise<Fact<boolean>> {
@@ -100,18 +106,10 @@ export async function prepareRestart(
   access: ClusterAccess,
   options: Options<{ readonly targetVersion: string }>,
 ): Promise<Task> {
-  const { env, now, targetVersion } = options;
-  const findProgressPath = (): string => locateRestartProgress(env, access.clusterId ?? "");
-  const seen = await observeCluster(access, options, {
-    members: healthy,
-    facts: ["processes", "clusterVersion"],
-    findProgressPath,
-  });
-  return prepareTask(
-    planRestart(seen, { targetVersion, now: now(), progressPath: findProgressPath() }),
-    access,
-    options,
-  );
+  const look = () => observeCluster(access, options, { members: healthy, facts: ["processes", "clusterVersion"] });
+  const seen = await look();
+  const task = await prepareTask(planRestart(seen, options), access, options);
+  return { ...task, listUnmet: async () => listOutdated(seen, await look()) };
 }
 
 export async function prepareOwnRestart(access: ClusterAccess, options: Options<object>): Promise<Task> {
@@ -127,7 +125,9 @@ export async function prepareRecovery(connect: ConnectOptions, options: Options<
   const plan = planRecovery({ ...seen, machineId, hasCa: await observeCa(options) }, options);
   // Only this member is contacted, because the other survivors still have the old membership.
   const clientOptions = { ...connect.clientOptions, endpoints: known(seen.survey).own.clientUrls };
-  return prepareTask(plan, new ClusterAccess({ ...connect, clientOptions }), options);
+  const access = new ClusterAccess({ ...connect, clientOptions });
+  const listUnmet = async () => listUnrecovered(plan, await access.members());
+  return { ...(await prepareTask(plan, access, options)), listUnmet };
 }
 
 export async function prepareTlsMove(connect: ConnectOptions, options: Options<TlsMoveOptions>): Promise<Task> {

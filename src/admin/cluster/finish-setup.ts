@@ -28,6 +28,7 @@ async function planStart({ name, steps, variables }: Setup, options: LocalOption
   const start = {
     text: `${state?.isRunning ? "restart" : "start"} ${name}`,
     stops: state?.unit,
+    recurs: state === undefined,
     run: () => startLocalMember(options),
   };
   if (steps.length > 0) return [start];

@@ -15,6 +15,7 @@ import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
 import { type CheckOptions, checkStartable } from "../settings/check-startable.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
+import { findUnitName } from "../unit-name.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { finishSetup } from "./finish-setup.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
@@ -96,6 +97,8 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   const { path } = await planRewrite({ ...plan, initialCluster, inherited: file.settings }, { ...checks, clearsData });
   const joining: Step = {
     text: `wait until the cluster has added ${name}, and write ${path}`,
+    // Without a unit, the member joins only once the operator has started it.
+    recurs: findUnitName(settingsFile) === undefined,
     run: (reporter) => joinWhenAdded(file, plan, { ...options, reporter }),
   };
   return finishSetup({ ...setup, notes: [], steps: [...written, joining] }, options);

@@ -61,6 +61,11 @@ export async function planOfflineMove(options: JoinFileOptions & Destination): P
   return {
     title: `Bring ${settings.name} back at ${own.address}`,
     notes: stayingNotes(members, hosts),
+    // The other machines decide their own addresses, and may follow later.
+    listUnmet: async () =>
+      (await isMoveRecorded(own, tlsOfMember(toJoinPlan(own, settingsFile))))
+        ? []
+        : ["the cluster has not recorded the addresses"],
     steps: [
       ...(others.length === 0
         ? []

@@ -10,7 +10,7 @@ import type { ListenOnAddress, WriteMemberList } from "./actions/open-to-members
 import type { ChangeOwnTls, IssueOwnCertificate, SecurePeerUrls, VerifyTls } from "./actions/own-tls.ts";
 import type { ChangeRemoteTls } from "./actions/remote-tls.ts";
 import type { RemoveMember } from "./actions/remove-member.ts";
-import type { CompareData, RestartMember } from "./actions/restart-member.ts";
+import type { RestartMember } from "./actions/restart-member.ts";
 import type { RevokeFormer, RevokeMachines } from "./actions/revoke.ts";
 import type { WriteJoinFiles } from "./actions/write-join-files.ts";
 
@@ -25,7 +25,6 @@ export type PlannedStep =
   | ForceNewCluster
   | WriteRecoveredCluster
   | RestartMember
-  | CompareData
   | MoveMember
   | RevokeFormer
   | AddSelf

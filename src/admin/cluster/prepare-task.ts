@@ -15,7 +15,7 @@ import { listenOnAddressStep, writeMemberListStep } from "./actions/open-to-memb
 import { changeOwnTlsStep, issueOwnCertificateStep, securePeerUrlsStep, verifyTlsStep } from "./actions/own-tls.ts";
 import { changeRemoteTlsStep, removeJoinFiles } from "./actions/remote-tls.ts";
 import { removeMemberStep } from "./actions/remove-member.ts";
-import { compareDataStep, restartMemberStep } from "./actions/restart-member.ts";
+import { restartMemberStep } from "./actions/restart-member.ts";
 import { revokeFormerStep, revokeMachinesStep } from "./actions/revoke.ts";
 import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
@@ -41,7 +41,6 @@ const actions: { readonly [Kind in PlannedStep["kind"]]: Action<Extract<PlannedS
   "revoke-former": revokeFormerStep,
   "move-member": moveMemberStep,
   "restart-member": restartMemberStep,
-  "compare-data": compareDataStep,
   "force-new-cluster": forceNewClusterStep,
   "write-recovered-cluster": writeRecoveredClusterStep,
   "downgrade-cluster": downgradeClusterStep,

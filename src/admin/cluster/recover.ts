@@ -1,9 +1,10 @@
 // etcdctl cluster recover: the quorum is permanently lost, and the survivor with the most data continues the cluster.
 
+import { includesUrl } from "../../platform/address/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import { AdminError } from "../error.ts";
 import { type Fact, known } from "../observe/fact.ts";
-import { formatNames } from "../observe/member-report.ts";
+import { formatNames, type MemberReport } from "../observe/member-report.ts";
 import { isAhead, type LogEnd, listLiveMajority, type Survey, type Survivor } from "../observe/survivors.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
 import { toNewMember } from "./machine-files.ts";
@@ -74,6 +75,7 @@ export function planRecovery(seen: RecoverObservation, options: RecoverOptions):
   const lost = members.filter((member) => !isKept(member));
   const next = { ...buildRecoveryState(kept, own, dataDir), removed: lost.map(({ name }) => name) };
   const shown = lost.map((member) => member.shown).join(", ");
+  const otherIds = members.map(({ id }) => id).filter((id) => id !== own.id);
   const isRevokedByHand = settings.certFile !== "" && known(seen.machineId) === undefined;
   return {
     title,
@@ -81,9 +83,23 @@ export function planRecovery(seen: RecoverObservation, options: RecoverOptions):
       `these members are permanently removed; never restart them with their old data: ${shown}`,
       ...(isRevokedByHand ? ["the CA is not shared, so this does not revoke their certificates"] : []),
     ],
-    steps: [{ kind: "force-new-cluster", member: own, settings }, ...planRejoining(seen, next, options)],
+    steps: [{ kind: "force-new-cluster", member: own, otherIds, settings }, ...planRejoining(seen, next, options)],
     progress: { path, text: JSON.stringify(next) },
   };
+}
+
+/**
+ * Compares the members with those of the plan. A new plan could not, because any healthy cluster has nothing to
+ * recover.
+ */
+export function listUnrecovered({ steps }: Plan, members: readonly MemberReport[]): string[] {
+  const forced = steps.find((step) => step.kind === "force-new-cluster");
+  const added = steps.filter((step) => step.kind === "add-member");
+  const isVoterAt = (url: string) => members.some((one) => !one.isLearner && includesUrl(one.peerUrls, url));
+  return [
+    ...members.filter(({ id }) => forced?.otherIds.includes(id)).map(({ shown }) => `${shown} is still a member`),
+    ...added.filter(({ peerUrl }) => !isVoterAt(peerUrl)).map(({ name }) => `${name} is not a voting member`),
+  ];
 }
 
 /**

@@ -27,8 +27,12 @@ export function locateRemovalProgress(settingsFile: string): string {
   return `${settingsFile}.revoking`;
 }
 
+interface RemovalPlan extends Plan {
+  readonly details: { readonly removed: readonly string[]; readonly running: readonly string[] };
+}
+
 /** @throws {AdminError} */
-export function planRemoval(seen: RemovalObservation, options: RemoveOptions): Plan {
+export function planRemoval(seen: RemovalObservation, options: RemoveOptions): RemovalPlan {
   const { isDeadOnly, isInverted, names } = options;
   const [members, own, ca] = [known(seen.members), known(seen.own), known(seen.ca)];
   if (ca?.isShared && own === undefined) {

@@ -3,11 +3,9 @@
 import { AdminError, invalidArgument } from "../error.ts";
 import { known } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
-import { formatNames } from "../observe/member-report.ts";
 import type { ProcessInfo } from "./cluster-access.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { Plan, PlannedStep } from "./plan.ts";
-import { beginRestart, isRestarted, parseRestartProgress } from "./restart-progress.ts";
 import { validateVersionChange } from "./versions.ts";
 
 type Running = MemberReport & { readonly process: ProcessInfo };
@@ -15,41 +13,43 @@ type Running = MemberReport & { readonly process: ProcessInfo };
 interface RestartOptions {
   /** The installed etcd version, to validate before the first restart; empty to skip that. */
   readonly targetVersion: string;
-  readonly progressPath: string;
-  readonly now: Date;
 }
 
-/** @throws {AdminError} */
-export function planRestart(seen: Observation, { now, progressPath, targetVersion }: RestartOptions): Plan {
-  const members = known(seen.members).map((member) => ({ ...member, process: known(seen.processes).get(member.id)! }));
+/**
+ * A run after an interrupted one restarts all members again. Only a restart shows that a member has its present
+ * settings, which may come from any file on another machine.
+ * @throws {AdminError}
+ */
+export function planRestart(seen: Observation, { targetVersion }: RestartOptions): Plan {
+  const members = listRunning(seen);
   if (targetVersion !== "") checkTarget(seen, members, targetVersion);
-  const resumed = parseRestartProgress(known(seen.progress), now);
-  const progress = resumed ?? beginRestart(members, now);
-  const restarted = members.filter((member) => isRestarted(progress, member));
-  const left = leaderLast(members.filter((member) => !restarted.includes(member)));
-  const steps: PlannedStep[] = left.map(toRestart);
-  // The interrupted command may have ended before a comparison, or because of one.
-  if (restarted.length > 0) steps.unshift({ kind: "compare-data", members: [...restarted, ...left] });
-  const resumeNote = `resuming the restart that began at ${progress.at}; already restarted: ${formatNames(restarted) || "none"}`;
   const clusterId = members[0]!.status!.header!.clusterId.toString(16);
   return {
-    title: `Restart ${left.length} of ${members.length} members of cluster ${clusterId}, one at a time`,
-    notes: [...(resumed === undefined ? [] : [resumeNote]), ...quorumLossNotes(members)],
-    steps,
-    progress: { path: progressPath, text: JSON.stringify(progress) },
+    title: `Restart ${members.length} of ${members.length} members of cluster ${clusterId}, one at a time`,
+    notes: quorumLossNotes(members),
+    steps: leaderLast(members).map((member, at) => ({ kind: "restart-member", member, comparesAll: at === 0 })),
   };
+}
+
+/** Describes the members that a rolling restart has left without their installed release and settings. */
+export function listOutdated(before: Observation, after: Observation): string[] {
+  return listRunning(after).flatMap(({ id, shown, process }) => {
+    if (process.isRestartPending) return `${shown} does not run its installed release`;
+    const isSame = known(before.processes).get(id)?.startedAtSeconds === process.startedAtSeconds;
+    return isSame ? `${shown} has not restarted` : [];
+  });
+}
+
+function listRunning(seen: Observation): Running[] {
+  return known(seen.members).map((member) => ({ ...member, process: known(seen.processes).get(member.id)! }));
 }
 
 /** Restarts only this machine's member, with the same checks. @throws {AdminError} */
 export function planOwnRestart(seen: Observation, { settingsFile }: { readonly settingsFile: string }): Plan {
   const [members, own] = [known(seen.members), known(seen.own)];
   if (own === undefined) throw new AdminError(`${settingsFile} describes no member of this cluster`);
-  const steps = [toRestart(own.member)];
+  const steps: PlannedStep[] = [{ kind: "restart-member", member: own.member, comparesAll: false }];
   return { title: `Restart ${own.member.name}`, notes: quorumLossNotes(members), steps };
-}
-
-function toRestart(member: MemberReport): PlannedStep {
-  return { kind: "restart-member", member };
 }
 
 /** Sorts the leader last, so that leadership moves only once. */

@@ -11,6 +11,8 @@ export interface Step {
   readonly text: string;
   /** The unit on this machine that the step may stop or restart. The plan names the units that depend on it. */
   readonly stops?: string | undefined;
+  /** A new plan has this step although it has succeeded, because it only checks, or leaves the rest to the operator. */
+  readonly recurs?: boolean;
   /**
    * @param reporter - For instructions to the operator, and warnings.
    * @returns an optional line that describes the result
@@ -30,6 +32,11 @@ export interface Task {
   readonly steps: readonly Step[];
   /** Further fields for the JSON output. */
   readonly details?: object;
+  /**
+   * Observes the result of the steps, and describes what differs from the plan. By default, the command plans again,
+   * and no step may be left. That does not suit a plan that always has steps, or whose subject depends on the time.
+   */
+  listUnmet?(): Promise<readonly string[]>;
   /** Checks the result, also if there are no steps. A failure rolls nothing back. @throws {AdminError} */
   verify?(): Promise<void>;
   /** Runs after all steps have succeeded, to remove the state that an interrupted run resumes from. */
@@ -57,12 +64,9 @@ export async function runTask(task: Task, reporter: Reporter): Promise<void> {
       throw stepError(step, error);
     }
   }
-  try {
-    await task.verify?.();
-    reporter.info("Done");
-  } finally {
-    await task.cleanUp?.();
-  }
+  await task.cleanUp?.();
+  await task.verify?.();
+  reporter.info("Done");
 }
 
 async function rollBack(done: readonly Step[], reporter: Reporter): Promise<void> {

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { type ListedMember, withTls } from "../../platform/base/index.ts";
-import { plainListeners, type Settings } from "../../platform/config/index.ts";
+import { classifyListeners, plainListeners, type Settings } from "../../platform/config/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import { checkFiles, filesIn, parseCertificates, proxyFilesIn } from "../certs/holder-files.ts";
 import { certificateDirectory, readMemberSettings, tlsSettings } from "../certs/host-settings.ts";
@@ -18,6 +18,7 @@ import type { Reporter } from "../reporter.ts";
 import { checkStartable } from "../settings/check-startable.ts";
 import { editSettings, type MachineConfig } from "../settings/machine-config.ts";
 import { findUnitName } from "../unit-name.ts";
+import { listLeft } from "./confirm-outcome.ts";
 import { finishSetup } from "./finish-setup.ts";
 import type { TlsJoinFile } from "./join-file.ts";
 import { hasData, readDataIds, startLocalMember } from "./local-member.ts";
@@ -56,11 +57,21 @@ export async function planTlsFromFile(file: TlsJoinFile, options: TlsFileOptions
   const step = await memberTlsStep({ change, members, renews, restart: () => startLocalMember(options) }, options);
   // A member that is down adds nothing to the quorum.
   if (report !== undefined) await checkOthersRun(settings, members, options);
+  const unit = findUnitName(options.settingsFile);
   return {
     title: `Move ${name} to TLS`,
     notes: [],
-    steps: [...steps, { ...step, stops: findUnitName(options.settingsFile) }],
+    steps: [...steps, { ...step, stops: unit }],
+    // Without a unit, the listeners change only once the operator has restarted the member.
+    ...(unit === undefined && { listUnmet: () => listUnwritten(file, options) }),
   };
+}
+
+async function listUnwritten(file: TlsJoinFile, options: TlsFileOptions): Promise<string[]> {
+  const listeners = classifyListeners(await readMemberSettings(options.settingsFile));
+  const isWritten = listeners === "tls" || (listeners === "both" && file.change === "add");
+  const unwritten = isWritten ? [] : [`${options.settingsFile} does not have the new listeners`];
+  return [...listLeft(await planCertificates(file, options)), ...unwritten];
 }
 
 interface MemberChange {

@@ -9,13 +9,13 @@ export async function convert(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("cluster convert command accepts no arguments");
   const access = new ClusterAccess(await loadCommandConfig(invocation));
-  const task = await planConversion(access, {
+  const options = {
     ...readTaskOptions(invocation),
     settingsFile: flags.text("file"),
     storeLog: io.stderr,
     mayLoosen: flags.bool("loosen-sandbox") || !flags.bool("yes") || flags.bool("dry-run"),
-  });
-  await confirmAndRun(invocation, task);
+  };
+  await confirmAndRun(invocation, () => planConversion(access, options));
 }
 
 export async function importData(invocation: CliInvocation): Promise<void> {

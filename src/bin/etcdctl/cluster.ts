@@ -33,16 +33,16 @@ export async function restart(invocation: CliInvocation): Promise<void> {
     const other = ["ssh-command", "restart-command", "target-version"].find((flag) => flags.isGiven(flag));
     if (other !== undefined) throw badArguments(`--if-changed restarts only this machine, and accepts no --${other}`);
     const options = { ...readTaskOptions(invocation), ...readCertPaths(flags) };
-    return confirmAndRun(invocation, await planRestartIfChanged(access, options));
+    return confirmAndRun(invocation, () => planRestartIfChanged(access, options));
   }
   const ssh = flags.text("ssh-command");
-  const task = await prepareRestart(access, {
+  const options = {
     ...readTaskOptions(invocation),
     ...readCertPaths(flags),
     restartCommand: flags.text("restart-command") || (ssh && `${ssh} systemctl restart etcd`),
     targetVersion: flags.text("target-version"),
-  });
-  await confirmAndRun(invocation, task);
+  };
+  await confirmAndRun(invocation, () => prepareRestart(access, options));
 }
 
 export async function grow(invocation: CliInvocation): Promise<void> {
@@ -50,7 +50,7 @@ export async function grow(invocation: CliInvocation): Promise<void> {
   if (args.length !== 1) throw badArguments("cluster grow command needs the machines: m2=10.0.0.2,m3=10.0.0.3");
   const hosts = parseHosts(args[0]!, "the list of machines");
   const access = await openAccess(invocation);
-  const task = await prepareGrow(access, {
+  const options = {
     ...readSharedOptions(invocation),
     hosts,
     ports: readPorts(flags),
@@ -58,8 +58,8 @@ export async function grow(invocation: CliInvocation): Promise<void> {
     address: flags.text("address"),
     allowsPlain: !flags.bool("tls"),
     waits: !flags.bool("no-wait"),
-  });
-  await confirmAndRun(invocation, task);
+  };
+  await confirmAndRun(invocation, () => prepareGrow(access, options));
 }
 
 export async function addProxy(invocation: CliInvocation): Promise<void> {
@@ -67,7 +67,7 @@ export async function addProxy(invocation: CliInvocation): Promise<void> {
   if (args.length !== 1) throw badArguments("cluster add-proxy command needs the hosts: web1=10.0.1.1,web2=10.0.1.2");
   const hosts = parseAddresses(args[0]!, "the list of hosts");
   const access = await openAccess(invocation);
-  const task = await planAddProxies(access, {
+  const options = {
     ...readCertPaths(flags),
     now: () => io.date(),
     outDirectory: flags.text("out"),
@@ -78,8 +78,8 @@ export async function addProxy(invocation: CliInvocation): Promise<void> {
     isRecommended: flags.bool("recommended"),
     isExposed: flags.bool("expose"),
     hostUser: flags.text("host-user") || undefined,
-  });
-  await confirmAndRun(invocation, task);
+  };
+  await confirmAndRun(invocation, () => planAddProxies(access, options));
 }
 
 export async function remove(invocation: CliInvocation): Promise<void> {
@@ -87,7 +87,7 @@ export async function remove(invocation: CliInvocation): Promise<void> {
   const names = args.flatMap((operand) => operand.split(",")).map((name) => name.trim());
   if (names.length === 0 || names.includes("")) throw badArguments("cluster remove command needs names: m3,web1");
   const access = await openAccess(invocation);
-  const task = await prepareRemoval(access, {
+  const options = {
     ...readCertPaths(flags),
     // The command has no --wait, as its steps have timeouts of their own.
     waitMs: 0,
@@ -97,8 +97,8 @@ export async function remove(invocation: CliInvocation): Promise<void> {
     isInverted: flags.bool("all-except"),
     isDeadOnly: flags.bool("dead-only"),
     keepsProxies: flags.bool("keep-proxies"),
-  });
-  await confirmAndRun(invocation, task);
+  };
+  await confirmAndRun(invocation, () => prepareRemoval(access, options));
 }
 
 export async function move(invocation: CliInvocation): Promise<void> {
@@ -110,20 +110,22 @@ export async function move(invocation: CliInvocation): Promise<void> {
   if (isOffline) prepare(invocation);
   const access = isOffline ? undefined : await openAccess(invocation);
   const options = { ...readSharedOptions(invocation), hosts, allowsPlain: !flags.bool("tls") };
-  const task = await (access === undefined ? planOfflineMove(options) : prepareMove(access, options));
-  await confirmAndRun(invocation, task);
+  await confirmAndRun(invocation, () =>
+    access === undefined ? planOfflineMove(options) : prepareMove(access, options),
+  );
 }
 
 export async function enableTls(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("cluster enable-tls command accepts no arguments");
-  const task = await prepareTlsMove(await loadCommandConfig(invocation, { includesOthers: true }), {
+  const config = await loadCommandConfig(invocation, { includesOthers: true });
+  const options = {
     ...readSharedOptions(invocation),
     finishes: flags.bool("finish"),
     waits: !flags.bool("no-wait"),
     sshCommand: flags.text("ssh-command"),
-  });
-  await confirmAndRun(invocation, task);
+  };
+  await confirmAndRun(invocation, () => prepareTlsMove(config, options));
 }
 
 export async function recover(invocation: CliInvocation): Promise<void> {
@@ -131,13 +133,13 @@ export async function recover(invocation: CliInvocation): Promise<void> {
   if (args.length > 0) throw badArguments("cluster recover command accepts no arguments");
   const config = await loadCommandConfig(invocation);
   const settings = await readMemberSettings(flags.text("file"));
-  const task = await prepareRecovery(config, {
+  const options = {
     ...readSharedOptions(invocation),
     settings,
     dataDir: flags.text("data-dir"),
     without: flags.list("without"),
-  });
-  await confirmAndRun(invocation, task);
+  };
+  await confirmAndRun(invocation, () => prepareRecovery(config, options));
 }
 
 async function openAccess(invocation: CliInvocation): Promise<ClusterAccess> {

@@ -1,5 +1,6 @@
 // The flow of every cluster command: print the plan, prompt for confirmation, run the steps, and check the result.
 
+import { confirmOutcome } from "../../admin/cluster/confirm-outcome.ts";
 import type { TaskOptions } from "../../admin/cluster/options.ts";
 import { listNotes, runTask, type Task } from "../../admin/cluster/steps.ts";
 import { verifyHost } from "../../admin/doctor/verify-host.ts";
@@ -17,7 +18,9 @@ export function readTaskOptions({ flags, io }: CliInvocation): TaskOptions {
   return { waitMs: flags.durationMs("wait"), env: io.env, now: () => io.date() };
 }
 
-export async function confirmAndRun(invocation: CliInvocation, task: Task): Promise<void> {
+/** @param plan - Changes nothing. It is called again after the steps. */
+export async function confirmAndRun(invocation: CliInvocation, plan: () => Promise<Task>): Promise<void> {
+  const task = await plan();
   const { flags, io } = invocation;
   const { reporter, isDryRun, finish } = openOutcome(invocation);
   const { title } = task;
@@ -31,6 +34,7 @@ export async function confirmAndRun(invocation: CliInvocation, task: Task): Prom
     if (changed && !flags.bool("yes")) await confirm(io);
     const verify = async (): Promise<void> => {
       await task.verify?.();
+      await confirmOutcome(task, plan);
       // Other commands concern this machine only if they have changed its cluster.
       const isSetup = invocation.path.some(({ name }) => name === "init" || name === "convert");
       const endpoints = isSetup || !flags.isGiven("endpoints") ? undefined : flags.list("endpoints");

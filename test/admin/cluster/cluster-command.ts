@@ -28,7 +28,7 @@ export class Operator {
   constructor(t: Teardown, env: Readonly<Record<string, string>>) {
     this.home = mkdtempSync(join(tmpdir(), "etcd-operator-"));
     t.after(() => rmSync(this.home, { recursive: true, force: true }));
-    this.#env = { ...env, XDG_STATE_HOME: this.home };
+    this.#env = env;
   }
 
   begin(...args: string[]): Conversation {

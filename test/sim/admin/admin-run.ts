@@ -1,6 +1,6 @@
 import { asFailure } from "../cluster/failure.ts";
 import type { RunOptions, RunReport } from "../cluster/simulated-cluster.ts";
-import { scenarios } from "./scenarios.ts";
+import { pinnedScenarios, scenarios } from "./scenarios.ts";
 import { Site } from "./site.ts";
 import { type FormerRelease, Story } from "./story.ts";
 
@@ -22,13 +22,15 @@ export class AdminRun {
     const { seed, print, former } = this.#options;
     const names = Object.keys(scenarios);
     const { scenario: name = names[seed % names.length]! } = this.#options;
-    if (!names.includes(name)) throw new Error(`Cannot find the scenario ${name}: expected one of ${names.join(", ")}`);
+    const all = { ...scenarios, ...pinnedScenarios };
+    if (!Object.hasOwn(all, name))
+      throw new Error(`Cannot find the scenario ${name}: expected one of ${Object.keys(all).join(", ")}`);
     const site = new Site(seed, print);
     const story = new Story(site, former);
     site.count(`scenario ${name}`);
     const failure = await site
       .run(async () => {
-        await scenarios[name]!(story);
+        await all[name]!(story);
         await story.checkEnd();
       })
       .then(() => undefined, asFailure);

@@ -43,6 +43,8 @@ export class Host {
   crashedAtMs = Number.NEGATIVE_INFINITY;
   /** It lacks the appliance's pages. */
   isUpstream = false;
+  /** It reports that another release is installed, also after a restart. */
+  isRestartPending = false;
   /** A firewall rejects clients. Members still reach it. */
   rejectsClients = false;
   proxies: readonly ProxyContact[] = [];

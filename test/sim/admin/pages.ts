@@ -73,6 +73,7 @@ const clientPages: Pages = {
       `process_start_time_seconds ${host.startedAtSeconds}`,
       `etcd_debugging_mvcc_current_revision ${handlerOf(site, host).state().revision}`,
       ...(host.isUpstream ? [] : ["nodejs_eventloop_utilization 0"]),
+      `etcd_server_condition{code="restart-pending"} ${Number(host.isRestartPending)}`,
       ...peers.map(({ id }) => {
         const isActive = site.network.openSinceMs(own, id) !== undefined;
         return `etcd_network_active_peers{Local="${formatHexId(own)}",Remote="${formatHexId(id)}"} ${Number(isActive)}`;

@@ -1,5 +1,5 @@
 // One story for each command, with its variations. `Story` has the checks that hold for all of them.
-import { existsSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, rmSync } from "node:fs";
 import { chance, pick, pickSome } from "../world/dice.ts";
 import { awaitHealthy, clientUrlOf, issueCertificate, makeLeader } from "./cluster.ts";
 import type { Outcome } from "./command.ts";
@@ -94,9 +94,10 @@ function replaceArgs(story: Story, host: Host): string[] {
   return ["init", "--replace", host.name, ...place, "--endpoints", endpoints.join(), ...wait];
 }
 
-const replace: Scenario = async (story) => {
-  const { site } = story;
-  const [issuer, ...others] = await begin(story, [3, 4, 5]);
+/** @param isResumed - The cluster has a shared CA, and the first run is killed once it has removed the dead member. */
+async function replace(story: Story, isResumed = false): Promise<void> {
+  const { site, operator } = story;
+  const [issuer, ...others] = await begin(story, [3, 4, 5], isResumed ? { isSecure: true } : {});
   const dead = pick(site.random, others);
   const [serialNumber, address] = [serialOf(dead), dead.addresses[0]!];
   const place = pick(site.random, ["old data", "new disk", "new machine", "new address"]);
@@ -109,10 +110,15 @@ const replace: Scenario = async (story) => {
   if (story.isSecure) await issueCertificate(site, issuer, host);
   story.members.push(host);
   const args = replaceArgs(story, host);
+  if (isResumed) {
+    operator.observers = [{ reaches: (point) => point.includes("before: add this machine") }];
+    const { exit } = await operator.run(host, args);
+    site.check(exit === "killed", "the dead member is removed", `${exit}`);
+  }
   await story.complete(host, args);
   await story.checkRepeatChangesNothing(host, args);
   checkRevoked(story, [serialNumber]);
-};
+}
 
 /** The member is alive from the start, or comes back while the operator reads the plan. */
 const removeLiveMember: Scenario = async (story) => {
@@ -144,11 +150,12 @@ const removeLiveMember: Scenario = async (story) => {
   other.start();
 };
 
-const move: Scenario = async (story) => {
+/** @param isLate - The last machine gets its address only after the command has failed. */
+async function move(story: Story, isLate = false): Promise<void> {
   const { random } = story.site;
-  const hosts = await begin(story, [1, 2, 3, 3, 4]);
+  const hosts = await begin(story, isLate ? [3] : [1, 2, 3, 3, 4]);
   const [own] = hosts;
-  const moving = pickSome(random, hosts, 1 + random.below(3));
+  const moving = isLate ? hosts.slice(1) : pickSome(random, hosts, 1 + random.below(3));
   for (const [at, host] of moving.entries()) host.addresses.push(addressOf(11 + at));
   const urls = own.addresses.map((address) => clientUrlOf(own).replace(own.addresses[0]!, address));
   // Once its settings have the new address, nothing else tells where a single member still listens.
@@ -156,7 +163,7 @@ const move: Scenario = async (story) => {
   const place = ["--out", own.at("out"), ...chooseRestart(story)];
   const args = ["cluster", "move", formatHosts(moving), ...place, ...wait, ...endpoints];
   const late = moving.at(-1)!;
-  if (late !== own && !story.hasFormer && chance(random, 400)) {
+  if (late !== own && !story.hasFormer && (isLate || chance(random, 400))) {
     // The last machine does not have its address yet, so the command fails and rolls back.
     const address = late.addresses.pop()!;
     await story.complete(own, args, saying(new RegExp(`^Error: .* to respond at \\w+://${address}:`)));
@@ -170,17 +177,27 @@ const move: Scenario = async (story) => {
   await story.complete(own, args);
   await story.checkRepeatChangesNothing(own, args);
   for (const host of moving) host.addresses.shift();
-};
+}
 
-/** A further run restarts all members again, as it is meant to. */
+/** Settings change between its runs. A further run restarts all members again, as it is meant to. */
 const restart: Scenario = async (story) => {
+  const { site } = story;
   const hosts = await begin(story, [1, 2, 3, 3, 5]);
-  const starts = hosts.map((host) => host.starts);
   const endpoints = await story.chooseEndpoints([clientUrlOf(hosts[0])]);
-  await story.complete(hosts[0], ["cluster", "restart", "--when-safe", ...chooseRestart(story), ...wait, ...endpoints]);
-  for (const [at, { name, starts: now, crashedAtMs }] of hosts.entries()) {
+  const args = ["cluster", "restart", "--when-safe", ...chooseRestart(story), ...wait, ...endpoints];
+  let [starts, runs] = [[0], 0];
+  story.reader = {
+    async confirm() {
+      starts = hosts.map((host) => host.starts);
+      runs++;
+      for (const host of hosts) appendFileSync(host.at("etcd.conf"), `# Changed before run ${runs}.\n`);
+    },
+  };
+  await story.complete(hosts[0], args);
+  for (const [at, { name, starts: now, crashedAtMs, needsStart }] of hosts.entries()) {
     const count = now - starts[at]!;
-    story.site.check(count === 1 || (count > 1 && crashedAtMs > 0), "each member restarts once", `${name}: ${count}`);
+    site.check(!needsStart, "each member runs with its present settings", name);
+    site.check(count === 1 || (count > 1 && crashedAtMs > 0), "a run restarts each member once", `${name}: ${count}`);
   }
 };
 
@@ -188,16 +205,35 @@ const recoverArgs = (story: Story, host: Host): string[] => {
   return ["cluster", "recover", "--out", host.at("out"), ...chooseRestart(story), ...wait];
 };
 
-const recover: Scenario = async (story) => {
+async function addLearner(story: Story, own: Host): Promise<Host> {
+  const learner = story.site.addHost("m11", addressOf(11));
+  const endpoints = story.isSecure ? [] : ["--endpoints", clientUrlOf(own)];
+  const args = ["cluster", "grow", formatHosts([learner]), "--no-wait", "--out", own.at("out"), ...endpoints];
+  await story.operator.must(own, [...args, ...wait, ...story.login]);
+  story.members.push(learner);
+  await awaitHealthy(story.site, story.members);
+  // The members exchange the CA meanwhile.
+  await story.site.loop.sleep(4_000);
+  return learner;
+}
+
+/** @param isLearnerAhead - The survivors are a voter that has missed writes, and a learner that has them. */
+async function recover(story: Story, isLearnerAhead = false): Promise<void> {
   const { site, ledger } = story;
-  const hosts = await begin(story, [2, 3, 4, 4, 5, 5]);
-  const survivors = pickSome(site.random, hosts, Math.floor(hosts.length / 2));
-  const lost = hosts.filter((host) => !survivors.includes(host));
-  if (survivors.length > 1 && chance(site.random, 700)) {
+  const { random } = site;
+  const hasLearner = isLearnerAhead || (!story.hasFormer && chance(random, 400));
+  const voters = await begin(story, isLearnerAhead ? [3] : hasLearner ? [1, 2, 3] : [2, 3, 4, 4, 5, 5]);
+  const learners = hasLearner ? [await addLearner(story, voters[0])] : [];
+  const survivors = [...pickSome(random, voters, Math.floor(voters.length / 2)), ...learners];
+  if (!isLearnerAhead && chance(random, 500)) survivors.reverse();
+  const lost = voters.filter((host) => !survivors.includes(host));
+  const hasSpare = voters.length > 2 || learners.includes(survivors[0]!);
+  if (survivors.length > 1 && hasSpare && (isLearnerAhead || chance(random, 700))) {
     // The first survivor misses writes. It returns while no member can send them.
     survivors[0]!.crash();
     await site.loop.sleep(5_000);
     await makeLeader(site, lost[0]!, [...lost, ...survivors.slice(1)]);
+    site.check(await ledger.write(lost[0]!.machine!, "missed"), "the others accept writes", "");
   }
   const serialNumbers = lost.map(serialOf);
   story.isWriting = false;
@@ -230,6 +266,35 @@ const recover: Scenario = async (story) => {
   story.isWriting = true;
   await story.checkRepeatChangesNothing(own, args);
   checkRevoked(story, serialNumbers);
+}
+
+/** Each step succeeds, but the result is not the planned one. */
+const unmetPlans: Scenario = async (story) => {
+  const { site, operator } = story;
+  const [own, other] = (await story.begin({ size: 3, isSecure: false })) as [Host, Host, Host];
+  const requireFailure = async (args: readonly string[], reason: RegExp): Promise<void> => {
+    const { exit, lines } = await operator.run(own, [
+      "cluster",
+      ...args,
+      "--endpoints",
+      clientUrlOf(own),
+      ...story.login,
+    ]);
+    const isReported =
+      exit === 1 && /^Error: all steps have run, but /.test(lines.at(-1)!) && reason.test(lines.at(-1)!);
+    site.check(isReported, "a command fails unless it observes its result", site.mask(lines.join("\n")));
+  };
+  other.isRestartPending = true;
+  await requireFailure(
+    ["restart", "--when-safe", ...restartFlags, ...wait],
+    /m2 .* does not run its installed release/,
+  );
+  operator.obeys = false;
+  operator.observers = [{ printed: (line) => line.includes("now run") && rmSync(own.at("out/web1.join")) }];
+  await requireFailure(
+    ["add-proxy", `web1=${addressOf(21)}`, "--out", own.at("out")],
+    /still to do: write .*web1.join/,
+  );
 };
 
 /** The machines that seemed lost return after a recovery has begun, but before it has changed its member. */
@@ -274,4 +339,12 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   refusals: (story) => pick(story.site.random, [removeLiveMember, removeLiveMember, abandonRecovery])(story),
   undo,
   restore,
+};
+
+/** Combinations that few seeds would reach. They run only by name. */
+export const pinnedScenarios: Readonly<Record<string, Scenario>> = {
+  "recover-from-learner": (story) => recover(story, true),
+  "resume-replace": (story) => replace(story, true),
+  "roll-back-move": (story) => move(story, true),
+  "unmet-plans": unmetPlans,
 };

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { describeFailure } from "../cluster/report.ts";
 import { AdminRun } from "./admin-run.ts";
+import { pinnedScenarios } from "./scenarios.ts";
 
 const seeds = Array.from({ length: byTier({ gate: 40, full: 120 }) }, (_, at) => at + 1);
 
@@ -16,10 +17,20 @@ test("commands complete, and keep the data and the quorum", async () => {
     for (const state of report.faults.keys()) seen.add(state);
   }
   const kills = ["before", "during", "after"].map((when) => `killed ${when} an effect`);
-  for (const state of [...kills, "lost response to a change", "crash", "rollback", "an endpoint of another cluster"]) {
+  for (const state of [...kills, "lost response to a change", "crash", "an endpoint of another cluster"]) {
     assert.ok(seen.has(state), `no run has reached: ${state}`);
   }
 });
+
+for (const scenario of Object.keys(pinnedScenarios)) {
+  test(`the scenario ${scenario} passes`, async () => {
+    for (const seed of [1, 2]) {
+      const report = await new AdminRun({ seed, scenario }).run();
+      assert.equal(report.failure, undefined, describeFailure(report));
+      if (scenario === "roll-back-move") assert.ok(report.faults.has("rollback"), `seed ${seed} rolls nothing back`);
+    }
+  });
+}
 
 test("seeds that have failed before pass", async () => {
   const runs = [

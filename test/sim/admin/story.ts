@@ -101,11 +101,11 @@ export class Story {
       const beganMs = loop.nowMs;
       const outcome = await operator.run(host, [...args, ...this.login]);
       const { exit, lines } = outcome;
+      if (lines.some((line) => line.includes("Rolled back"))) site.count("rollback");
       if (exit === 0 || (exit !== "killed" && accepts(outcome))) return outcome;
       if (exit !== "killed") site.count("failed run");
-      if (lines.some((line) => line.includes("Rolled back"))) site.count("rollback");
       const isExcused = exit === "killed" || faults.excuses(beganMs);
-      site.check(isExcused, "a command succeeds unless a fault prevents it", site.mask(lines.at(-1)!));
+      site.check(isExcused, "a command succeeds unless a fault prevents it", site.mask(lines.at(-1) ?? ""));
       faults.mayCutPower();
       // A member that the last run has restarted is back before the operator types again.
       await loop.sleep(between(random, [3_000, 6_000]));
@@ -154,9 +154,7 @@ export class Story {
       const endpoints = this.isSecure ? [] : ["--endpoints", clientUrlOf(host)];
       const { exit, lines } = await this.operator.run(host, ["user", "list", ...endpoints, ...this.login]);
       site.check(exit === 0, "root can log in", `${host.name}: ${lines.join()}`);
-      const left = [...readFiles(host.directory).keys()].filter((path) =>
-        /\.re(cover|plac|vok)ing|restart-/.test(path),
-      );
+      const left = [...readFiles(host.directory).keys()].filter((path) => /\.re(cover|plac|vok)ing/.test(path));
       site.check(left.length === 0, "a completed command leaves no progress file", left.join());
       if (this.isSecure) site.check(!this.isRevoked(serialOf(host)), "no member is revoked", host.name);
     }

@@ -84,6 +84,27 @@ const rows: readonly Row[] = [
     "false",
   ],
   ["replace", "the replacement revokes itself", "actions/revoke.ts", "one.id !== machineId && ", ""],
+  [
+    "recover-from-learner",
+    "a learner that is ahead is ignored",
+    "recover.ts",
+    "members.filter(isKept);",
+    "members.filter((member) => isKept(member) && !member.isLearner);",
+  ],
+  [
+    "resume-replace",
+    "a resumed replacement revokes nothing",
+    "replace.ts",
+    "if (machineId !== undefined) steps",
+    "if (dead !== undefined && machineId !== undefined) steps",
+  ],
+  [
+    "unmet-plans",
+    "a command trusts its steps",
+    "confirm-outcome.ts",
+    "if (task.steps.length === 0) return;",
+    "return;",
+  ],
 ];
 
 export const commandMutants: readonly Mutant[] = rows.map(([scenario, name, file, find, replace]) => ({

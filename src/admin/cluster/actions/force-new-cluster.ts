@@ -27,6 +27,8 @@ const notForcing = new Map([["ETCD_FORCE_NEW_CLUSTER", "false"]]);
 export interface ForceNewCluster {
   readonly kind: "force-new-cluster";
   readonly member: Survivor;
+  /** The members that it removes. Survivors rejoin with new IDs. */
+  readonly otherIds: readonly bigint[];
   readonly settings: Settings;
 }
 

@@ -96,6 +96,7 @@ export function verifyTlsStep({ members, route }: VerifyTls, { options }: Contex
   };
   return {
     text: "verify the TLS listeners from every member",
+    recurs: true,
     async run() {
       await pollUntil({ what: "the members to reach each other with TLS", timeoutMs, poll });
       for (const { shown, endpoint } of await new ClusterAccess(route.secure).waitUntilHealthy(timeoutMs)) {

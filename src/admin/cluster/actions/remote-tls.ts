@@ -51,6 +51,7 @@ export function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Context):
   const poll = () => (planned.change === "proxy" ? checkProxies(planned, targets) : checkChanged(planned, context));
   return {
     text,
+    recurs: !delivery.waits,
     async run(reporter) {
       await access.waitUntilHealthy(options.waitMs);
       const issued = change === "require" ? undefined : await issueForMachines(options, targets);

@@ -11,11 +11,8 @@ import type { Context } from "./context.ts";
 export interface RestartMember {
   readonly kind: "restart-member";
   readonly member: MemberReport;
-}
-
-export interface CompareData {
-  readonly kind: "compare-data";
-  readonly members: readonly MemberReport[];
+  /** Whether all data are compared first. An earlier run may have ended before a comparison, or because of one. */
+  readonly comparesAll: boolean;
 }
 
 export function restartMemberStep(planned: RestartMember, context: Context): Step {
@@ -29,13 +26,14 @@ export function restartMemberStep(planned: RestartMember, context: Context): Ste
   };
 }
 
-export function compareDataStep({ members }: CompareData, { access, options }: Context): Step {
-  return { text: "compare the members' data", run: () => compareData(members, { access, timeoutMs: options.waitMs }) };
-}
-
-async function restartOne({ member }: RestartMember, context: Context, reporter: Reporter): Promise<string> {
+async function restartOne(
+  { member, comparesAll }: RestartMember,
+  context: Context,
+  reporter: Reporter,
+): Promise<string> {
   const { access, restarter } = context;
   const timeoutMs = context.options.waitMs;
+  if (comparesAll) await compareData(await access.waitUntilHealthy(timeoutMs), { access, timeoutMs });
   const members = await access.waitUntilHealthy(timeoutMs);
   const present = members.find(({ id }) => id === member.id);
   if (present === undefined) return "it is no longer a member";

@@ -38,13 +38,12 @@ async function initFromFile(invocation: CliInvocation): Promise<void> {
   if (flags.text("file") === "-") throw badArguments("--from needs a settings file to write, not -");
   const options = readSetupOptions(invocation, file.format === 2 && file.isRecommended === true);
   const allowsPlain = flags.isGiven("tls") && !flags.bool("tls");
-  if (file.format === 3) return confirmAndRun(invocation, await planTlsFromFile(file, { ...options, allowsPlain }));
+  if (file.format === 3) return confirmAndRun(invocation, () => planTlsFromFile(file, { ...options, allowsPlain }));
   const own = await findOwnSettings(flags, file.name);
   const dataDir = flags.isGiven("data-dir") ? flags.text("data-dir") : (own?.dataDir ?? file.dataDir);
   const placed = { ...file, dataDir };
-  await confirmAndRun(
-    invocation,
-    await (placed.format === 2 ? planProxyFromFile(placed, options) : planFromFile(placed, options)),
+  await confirmAndRun(invocation, () =>
+    placed.format === 2 ? planProxyFromFile(placed, options) : planFromFile(placed, options),
   );
 }
 
@@ -73,9 +72,8 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   }
   const access = new ClusterAccess(await readConnectOptions(invocation));
   const readPlan = (former: MemberReport | undefined): JoinPlan => readReplacementPlan(flags, former);
-  await confirmAndRun(
-    invocation,
-    await prepareReplacement(access, { ...readSetupOptions(invocation), name, readPlan }),
+  await confirmAndRun(invocation, () =>
+    prepareReplacement(access, { ...readSetupOptions(invocation), name, readPlan }),
   );
 }
 

@@ -83,7 +83,7 @@ export class Session {
     }
     return masked
       .replace(/(?<=ETCD_INITIAL_CLUSTER="?)[^\s"]+/g, (list) => list.split(",").sort().join())
-      .replace(/\d{4}-?\d\d-?\d\d(T[\d:.]+Z)?/g, "TIME")
+      .replace(/(?<!\d)\d{4}-?\d\d-?\d\d(T[\d:.]+Z|(?!\d))/g, "TIME")
       .replace(/(back after|log index|of term) [\d.]+m?s?/g, "$1 N");
   }
 }

@@ -1,7 +1,7 @@
 // The cluster states of the transcripts, by command. Machine N has the address 127.97.0.N, and m1 leads.
 import { rmSync } from "node:fs";
 import { putOf } from "../../../support/history/messages.ts";
-import { awaitHealthy, issueCertificate, makeLeader } from "../cluster.ts";
+import { awaitHealthy, issueCertificate } from "../cluster.ts";
 import { addressOf } from "../site.ts";
 import type { State } from "./session.ts";
 
@@ -197,14 +197,6 @@ const restart: States = {
   async "a single member, by hand"(s) {
     const [m1] = await s.cluster(1);
     await s.run(m1, restartAll);
-  },
-  async "interrupted, and failing"(s) {
-    const [m1] = await s.cluster(3, secure);
-    await s.run(m1, `${restartAll} ${restarts}`, { killAt: /before: transfer leadership/ });
-    await s.run(m1, `${restartAll} ${restarts} --dry-run`);
-    await s.run(m1, `${restartAll} ${restarts}`);
-    await makeLeader(s.site, m1, s.site.hosts);
-    await s.run(m1, `${restartAll} ${restarts}`, { ignores: true });
   },
   async "a member fails while the plan is read"(s) {
     const [m1, , m3] = await s.cluster(3);

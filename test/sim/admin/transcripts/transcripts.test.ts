@@ -23,7 +23,12 @@ const corrections: Readonly<Record<string, (recorded: string) => string>> = {
     recorded
       .replace("= exit: killed\n= MemberRemove m3\n", "$&= wrote /m1/etcd.conf.revoking\n")
       .replace("= wrote /m1/pki/revoked.crl\n", "= removed /m1/etcd.conf.revoking\n$&"),
-  recover: (recorded) => recorded.replace(/= wrote \/m1\/out\/m2.join\n.*"isSecure":true.*\n/, ""),
+  restart: (recorded) => recorded.replace(/= wrote \/m1\/state\/etcdctl\/restart-.*\n/, ""),
+  recover: (recorded) =>
+    recorded
+      .replace(/= wrote \/m1\/out\/m2.join\n.*"isSecure":true.*\n/, "")
+      .replace(/(it is the leader, at revision) \d+/g, "$1 1000000000")
+      .replace(/(which has revision) \d+(:\n {2}1\. write the recovered)/g, "$1 1000000000$2"),
 };
 
 for (const command of commands) {
