@@ -150,12 +150,12 @@ const removeLiveMember: Scenario = async (story) => {
   other.start();
 };
 
-/** @param isLate - The last machine gets its address only after the command has failed. */
+/** @param isLate - The machine of the command gets its address only after the command has failed. */
 async function move(story: Story, isLate = false): Promise<void> {
   const { random } = story.site;
   const hosts = await begin(story, isLate ? [3] : [1, 2, 3, 3, 4]);
   const [own] = hosts;
-  const moving = isLate ? hosts.slice(1) : pickSome(random, hosts, 1 + random.below(3));
+  const moving = isLate ? [own] : pickSome(random, hosts, 1 + random.below(3));
   for (const [at, host] of moving.entries()) host.addresses.push(addressOf(11 + at));
   const urls = own.addresses.map((address) => clientUrlOf(own).replace(own.addresses[0]!, address));
   // Once its settings have the new address, nothing else tells where a single member still listens.
@@ -163,9 +163,11 @@ async function move(story: Story, isLate = false): Promise<void> {
   const place = ["--out", own.at("out"), ...chooseRestart(story)];
   const args = ["cluster", "move", formatHosts(moving), ...place, ...wait, ...endpoints];
   const late = moving.at(-1)!;
-  if (late !== own && !story.hasFormer && (isLate || chance(random, 400))) {
+  if (isLate || (late !== own && !story.hasFormer && chance(random, 400))) {
     // The last machine does not have its address yet, so the command fails and rolls back.
     const address = late.addresses.pop()!;
+    // A run rolls back only its own change of the settings, so that run must not be killed.
+    if (isLate) story.faults.mix.killsPerMille = 0;
     await story.complete(own, args, saying(new RegExp(`^Error: .* to respond at \\w+://${address}:`)));
     const { members } = await awaitHealthy(story.site, hosts);
     for (const { id, name, peerUrls } of members) {

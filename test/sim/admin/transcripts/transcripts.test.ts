@@ -23,6 +23,7 @@ const corrections: Readonly<Record<string, (recorded: string) => string>> = {
     recorded
       .replace("= exit: killed\n= MemberRemove m3\n", "$&= wrote /m1/etcd.conf.revoking\n")
       .replace("= wrote /m1/pki/revoked.crl\n", "= removed /m1/etcd.conf.revoking\n$&"),
+  "enable-tls": (recorded) => recorded.replace("release 1.2 of the appliance, or a later one", "the appliance"),
   restart: (recorded) => recorded.replace(/= wrote \/m1\/state\/etcdctl\/restart-.*\n/, ""),
   recover: (recorded) =>
     recorded
