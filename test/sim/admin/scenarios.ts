@@ -160,7 +160,8 @@ async function move(story: Story, isLate = false): Promise<void> {
   const urls = own.addresses.map((address) => clientUrlOf(own).replace(own.addresses[0]!, address));
   // Once its settings have the new address, nothing else tells where a single member still listens.
   const endpoints = hosts.length === 1 && story.isSecure ? nameEndpoints(own, urls) : await story.chooseEndpoints(urls);
-  const place = ["--out", own.at("out"), ...chooseRestart(story)];
+  // The operator may ignore an instruction that a command prints as it ends, such as the restart of a rollback.
+  const place = ["--out", own.at("out"), ...(isLate ? restartFlags : chooseRestart(story))];
   const args = ["cluster", "move", formatHosts(moving), ...place, ...wait, ...endpoints];
   const late = moving.at(-1)!;
   if (isLate || (late !== own && !story.hasFormer && chance(random, 400))) {
