@@ -53,10 +53,10 @@ export interface PeerState {
     readonly raisedTo?: number;
     readonly token: string;
     readonly name: string;
-    /** The restored members in the form of `--initial-cluster`, sorted. Absent in older releases. */
+    /** The restored members in the form of `--initial-cluster`, sorted. Data restored by older releases lacks it. */
     readonly members?: string;
   };
-  /** Members that requested this member's vote, with their last log position at that time. Absent in older releases. */
+  /** Members that requested this member's vote, with their last log position at that time. */
   readonly candidates?: readonly {
     readonly member: string;
     readonly lastTerm: number;

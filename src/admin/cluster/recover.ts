@@ -16,10 +16,9 @@ import { parseMinor } from "./versions.ts";
 /** What an interrupted recovery still has to do. */
 interface RecoveryState {
   readonly others: readonly JoinFile[];
-  /** Absent in the state files of older releases. */
-  readonly upstream?: readonly UpstreamMember[];
-  /** The names of the members that are permanently removed. Absent in the state files of older releases. */
-  readonly removed?: readonly string[];
+  readonly upstream: readonly UpstreamMember[];
+  /** The names of the members that are permanently removed. */
+  readonly removed: readonly string[];
 }
 
 interface UpstreamMember {
@@ -73,7 +72,7 @@ export function planRecovery(seen: RecoverObservation, options: RecoverOptions):
   checkMostUpToDate(survey, isKept);
   const kept = members.filter((member) => member.id !== own.id && isKept(member));
   const lost = members.filter((member) => !isKept(member));
-  const next = { ...buildRecoveryState(kept, own, dataDir), removed: lost.map(({ name }) => name) };
+  const next = { ...listRejoining(kept, own, dataDir), removed: lost.map(({ name }) => name) };
   const shown = lost.map((member) => member.shown).join(", ");
   const otherIds = members.map(({ id }) => id).filter((id) => id !== own.id);
   const isRevokedByHand = settings.certFile !== "" && known(seen.machineId) === undefined;
@@ -106,13 +105,13 @@ export function listUnrecovered({ steps }: Plan, members: readonly MemberReport[
  * After its restart, this member is either the only member or in a cluster that has a leader again. If that cluster
  * still has a member that was to be removed, its quorum has returned before the restart.
  */
-function hasTakenEffect({ removed = [] }: RecoveryState, { members, state }: Survey): boolean {
+function hasTakenEffect({ removed }: RecoveryState, { members, state }: Survey): boolean {
   return members.length === 1 || (state.leader !== "0" && !members.some(({ name }) => removed.includes(name)));
 }
 
 /** The steps after the survivor has become a cluster of its own. */
 function planRejoining(seen: RecoverObservation, state: RecoveryState, options: RecoverOptions): PlannedStep[] {
-  const { others, upstream = [], removed = [] } = state;
+  const { others, upstream, removed } = state;
   const { outDirectory, settings } = options;
   const [{ own }, machineId] = [known(seen.survey), known(seen.machineId)];
   const cluster = [
@@ -141,7 +140,7 @@ function planRejoining(seen: RecoverObservation, state: RecoveryState, options: 
   return hasCa ? steps : [...steps, ...revocation];
 }
 
-function buildRecoveryState(kept: readonly Survivor[], own: Survivor, dataDir: string): RecoveryState {
+function listRejoining(kept: readonly Survivor[], own: Survivor, dataDir: string): Omit<RecoveryState, "removed"> {
   const appliances = kept.filter(({ upstreamVersion }) => upstreamVersion === undefined);
   return {
     others: appliances.map((member) => buildJoinFile(member, own, dataDir)),

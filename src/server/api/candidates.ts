@@ -16,7 +16,6 @@ import { StreamAccess } from "./stream-access.ts";
 // key from a client that holds it:
 // - A key that was never rewritten has only its creator's calls, because another member rewrites it before using it.
 // - A rewritten key is deleted only while an older one exists, so that no call can have succeeded with it.
-// Release 1.3 rewrites a key only once, so the second rule cannot be replaced by another rewrite.
 
 const { RangeRequest, RequestOp, PutRequest, Compare, DeleteRangeRequest, TxnRequest } = etcdserverpb;
 const { CompareResult, CompareTarget } = etcdserverpb;

@@ -2,12 +2,11 @@ import { asFailure } from "../cluster/failure.ts";
 import type { RunOptions, RunReport } from "../cluster/simulated-cluster.ts";
 import { pinnedScenarios, scenarios } from "./scenarios.ts";
 import { Site } from "./site.ts";
-import { type FormerRelease, Story } from "./story.ts";
+import { Story } from "./story.ts";
 
 interface AdminRunOptions extends Pick<RunOptions, "seed" | "print"> {
   /** By default, the seed selects it. */
   readonly scenario?: string | undefined;
-  readonly former?: FormerRelease;
 }
 
 /** One guided command against real members, with interruptions and faults. See docs/internals/testing/simulation.md. */
@@ -19,14 +18,14 @@ export class AdminRun {
   }
 
   async run(): Promise<RunReport> {
-    const { seed, print, former } = this.#options;
+    const { seed, print } = this.#options;
     const names = Object.keys(scenarios);
     const { scenario: name = names[seed % names.length]! } = this.#options;
     const all = { ...scenarios, ...pinnedScenarios };
     if (!Object.hasOwn(all, name))
       throw new Error(`Cannot find the scenario ${name}: expected one of ${Object.keys(all).join(", ")}`);
     const site = new Site(seed, print);
-    const story = new Story(site, former);
+    const story = new Story(site);
     site.count(`scenario ${name}`);
     const failure = await site
       .run(async () => {

@@ -12,8 +12,6 @@ import { getPage } from "./pages.ts";
 import { runServiceCommand } from "./service.ts";
 import type { Site } from "./site.ts";
 
-export type Program = typeof runEtcdctl;
-
 /** A request that changes the cluster. */
 export interface Change {
   readonly method: string;
@@ -68,13 +66,13 @@ export class Command {
     this.#process = site.startProcess();
   }
 
-  async run(args: readonly string[], program: Program = runEtcdctl): Promise<Outcome> {
+  async run(args: readonly string[]): Promise<Outcome> {
     const [site, host] = [this.#site, this.#host];
     site.trace.add(site.mask(`${host.name}$ etcdctl ${args.join(" ")}`));
     this.#release = site.loop.hold();
     await host.publishData();
     const exit = await commands
-      .run(this, () => withSystem(this.#createSystem(), () => program(args, this.#createIo())))
+      .run(this, () => withSystem(this.#createSystem(), () => runEtcdctl(args, this.#createIo())))
       .catch((error: unknown) => {
         if (this.#isKilled) return 1;
         // Time must go on, so that the run ends and reports the error.

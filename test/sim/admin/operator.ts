@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { between, chance } from "../world/dice.ts";
-import { type Change, Command, type CommandHooks, type Outcome, type Program } from "./command.ts";
+import { type Change, Command, type CommandHooks, type Outcome } from "./command.ts";
 import { copyFile } from "./files.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";
@@ -21,7 +21,6 @@ export interface Observer extends Partial<Pick<CommandHooks, "reaches" | "losesR
 
 /** Runs commands, and follows the instructions that they print. It knows nothing else about the cluster. */
 export class Operator {
-  program: Program | undefined;
   /** Whether instructions are followed, and shell commands succeed. */
   obeys = true;
   observers: Observer[] = [];
@@ -88,7 +87,7 @@ export class Operator {
       },
       reaches: (point) => observers.some((observer) => observer.reaches?.(`${host.name} ${point}`)),
       losesResponse: (isChange) => observers.some((observer) => observer.losesResponse?.(isChange)),
-    }).run(args, this.program);
+    }).run(args);
   }
 
   async #runShell(text: string): Promise<boolean> {

@@ -27,8 +27,7 @@ function nameEndpoints(own: Host, urls: readonly string[]): string[] {
 
 async function begin(story: Story, sizes: readonly number[], spec: { isSecure?: boolean } = {}) {
   const { site } = story;
-  // A former release gets one cluster for all its points, in which the command has every kind of step.
-  const size = story.hasFormer ? Math.min(4, Math.max(...sizes)) : pick(site.random, sizes);
+  const size = pick(site.random, sizes);
   const hosts = await story.begin({ size, ...spec });
   await makeLeader(site, pick(site.random, hosts), hosts);
   return hosts;
@@ -64,7 +63,7 @@ const remove: Scenario = async (story) => {
 const grow: Scenario = async (story) => {
   const { site } = story;
   const { random } = site;
-  const isHidden = chance(random, 200) && !story.hasFormer;
+  const isHidden = chance(random, 200);
   const [own] = await (isHidden ? story.begin({ size: 1, firstAddress: "127.0.0.1" }) : begin(story, [1, 2, 3]));
   const urls = [clientUrlOf(own), ...(isHidden ? [clientUrlOf(own).replace("127.0.0.1", addressOf(1))] : [])];
   if (isHidden) own.addresses.push(addressOf(1));
@@ -74,8 +73,6 @@ const grow: Scenario = async (story) => {
   // A real machine keeps its listeners on loopback, where a repeated command finds the member's former URL.
   const endpoints = isHidden && story.isSecure ? nameEndpoints(own, urls) : await story.chooseEndpoints(urls);
   const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...endpoints];
-  // Release 1.3 leaves the copies of a member that it promotes. Once it has been killed, `hasFormer` is false.
-  const mayLeaveCopies = story.hasFormer;
   if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
   await story.complete(own, args);
   const copies = added
@@ -84,7 +81,7 @@ const grow: Scenario = async (story) => {
       ...(story.isSecure ? [own.at("out", `${name}.join`)] : []),
     ])
     .filter(existsSync);
-  site.check(mayLeaveCopies || copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
+  site.check(copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
   await story.checkRepeatChangesNothing(own, args);
 };
 
@@ -164,7 +161,7 @@ async function move(story: Story, isLate = false): Promise<void> {
   const place = ["--out", own.at("out"), ...(isLate ? restartFlags : chooseRestart(story))];
   const args = ["cluster", "move", formatHosts(moving), ...place, ...wait, ...endpoints];
   const late = moving.at(-1)!;
-  if (isLate || (late !== own && !story.hasFormer && chance(random, 400))) {
+  if (isLate || (late !== own && chance(random, 400))) {
     // The last machine does not have its address yet, so the command fails and rolls back.
     const address = late.addresses.pop()!;
     // A run rolls back only its own change of the settings, so that run must not be killed.
@@ -224,7 +221,7 @@ async function addLearner(story: Story, own: Host): Promise<Host> {
 async function recover(story: Story, isLearnerAhead = false): Promise<void> {
   const { site, ledger } = story;
   const { random } = site;
-  const hasLearner = isLearnerAhead || (!story.hasFormer && chance(random, 400));
+  const hasLearner = isLearnerAhead || chance(random, 400);
   const voters = await begin(story, isLearnerAhead ? [3] : hasLearner ? [1, 2, 3] : [2, 3, 4, 4, 5, 5]);
   const learners = hasLearner ? [await addLearner(story, voters[0])] : [];
   const survivors = [...pickSome(random, voters, Math.floor(voters.length / 2)), ...learners];

@@ -2,7 +2,7 @@ import { Connection } from "../cluster/connection.ts";
 import { Ledger } from "../disaster/ledger.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import { awaitHealthy, type ClusterSpec, clientUrlOf, createCluster } from "./cluster.ts";
-import type { Outcome, Program } from "./command.ts";
+import type { Outcome } from "./command.ts";
 import { Faults } from "./faults.ts";
 import { listChanged, readFiles } from "./files.ts";
 import type { Host } from "./host.ts";
@@ -14,13 +14,6 @@ import { loadCertificate } from "./tls.ts";
 
 /** Above the number of points at which a command and its helpers can be killed. */
 const attemptsMax = 200;
-
-/** A release that runs the commands, with TLS and no other faults, until it is killed for the current source. */
-export interface FormerRelease {
-  readonly program: Program;
-  /** It is killed at this point of the story, counted from 1. */
-  readonly point: number;
-}
 
 /** A cluster under writes, and an operator who repeats a command until it succeeds. */
 export class Story {
@@ -37,21 +30,18 @@ export class Story {
   #hasUsers = false;
   #safety!: Safety;
   #stranger: Host | undefined;
-  #former: FormerRelease | undefined;
-  #points = 0;
 
-  constructor(site: Site, former?: FormerRelease) {
+  constructor(site: Site) {
     const { loop, random, plan } = site;
     this.site = site;
     this.operator = new Operator(site);
     this.faults = new Faults(site);
     this.ledger = new Ledger({ random, plan, connection: new Connection(loop, random) });
-    this.#former = former;
   }
 
   async begin(spec: ClusterSpec): Promise<[Host, ...Host[]]> {
     const { site } = this;
-    const { isSecure = this.hasFormer || chance(site.random, 400) } = spec;
+    const { isSecure = chance(site.random, 400) } = spec;
     [this.isSecure, this.#hasUsers] = [isSecure, chance(site.random, 300)];
     const hosts = await createCluster(site, { ...spec, isSecure, hasUsers: this.#hasUsers });
     this.members = [...hosts];
@@ -59,10 +49,6 @@ export class Story {
     void this.#write().catch(site.fail);
     await site.loop.sleep(1_000);
     return hosts;
-  }
-
-  get hasFormer(): boolean {
-    return this.#former !== undefined;
   }
 
   /** The flags with which root logs in. With TLS, a member's machine needs none. */
@@ -90,9 +76,7 @@ export class Story {
     const { loop, random } = site;
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       faults.victims = this.members;
-      operator.program = this.#former?.program;
-      const disturber = this.#former ? { reaches: (point: string) => this.#killsFormer(point) } : faults;
-      operator.observers = [this.#safety, disturber, ...(this.reader ? [this.reader] : [])];
+      operator.observers = [this.#safety, faults, ...(this.reader ? [this.reader] : [])];
       if (this.#stranger !== undefined) {
         // The first member list decides the cluster, so it must not come from the other one.
         await site.until(() => host.isServing && !faults.excuses(loop.nowMs));
@@ -112,14 +96,6 @@ export class Story {
     }
     site.check(false, "a repeated command completes", args.join(" "));
     return new Promise(() => {});
-  }
-
-  #killsFormer(point: string): boolean {
-    if (point.includes(" during: ") || ++this.#points !== this.#former?.point) return false;
-    this.site.count("resumed after the former release");
-    this.#former = undefined;
-    this.operator.program = undefined;
-    return true;
   }
 
   async checkRepeatChangesNothing(host: Host, args: readonly string[], idle = /^Nothing to do/): Promise<void> {
@@ -168,7 +144,6 @@ export class Story {
   async #endFaults(): Promise<void> {
     const { site, operator, faults } = this;
     operator.observers = [this.#safety];
-    operator.program = undefined;
     await site.until(() => !faults.excuses(site.loop.nowMs));
     await awaitHealthy(site, this.members);
     // The members exchange the CA meanwhile.

@@ -98,8 +98,8 @@ function createMarker(
 }
 
 /**
- * Turns off ETCD_FORCE_NEW_CLUSTER, which an interrupted recovery of an earlier release may have left set. Every start
- * with that setting removes all other members.
+ * Turns off ETCD_FORCE_NEW_CLUSTER, which a recovery by hand may have left set. Every start with that setting removes
+ * all other members.
  */
 async function stopForcing(settings: Settings, { settingsFile }: LocalOptions): Promise<void> {
   if (settings.forceNewCluster) await (await editSettings(settingsFile, notForcing)).write();

@@ -1,6 +1,5 @@
 import { formatHexId } from "../../../../src/platform/base/index.ts";
 import { type ClusterSpec, createCluster } from "../cluster.ts";
-import type { Program } from "../command.ts";
 import { type Files, listChanged, readFiles } from "../files.ts";
 import type { Host } from "../host.ts";
 import { Operator } from "../operator.ts";
@@ -21,13 +20,7 @@ interface RunOptions {
 /** Records what commands print and do. */
 export class Session {
   readonly site = new Site(1);
-  readonly #program: Program | undefined;
   readonly #lines: string[] = [];
-
-  /** @param program - By default, the current source. */
-  constructor(program?: Program) {
-    this.#program = program;
-  }
 
   async transcribe(state: State): Promise<string> {
     await this.site.run(() => state(this));
@@ -50,7 +43,7 @@ export class Session {
     const args = command.match(/'[^']*'|\S+/g)!.map((word) => word.replaceAll("'", "").replace("~", host.directory));
     const effects: string[] = [];
     const operator = new Operator(site);
-    Object.assign(operator, { program: this.#program, obeys: !ignores });
+    operator.obeys = !ignores;
     operator.observers.push({
       reaches: (point) => killAt?.test(point) === true,
       confirm: async () => meanwhile?.(),
