@@ -23,6 +23,9 @@ const sections = "test/appliance/sections";
  */
 const programSources = ["src/bin", "src/admin/durable-changes.ts"];
 
+/** It plays the operator, who runs whichever commands a program prints. */
+const operatorSource = "test/support/copy-files.ts";
+
 /** It starts a program without the helpers by which `needsBuild` recognizes a test. */
 const addedFiles = ["test/server/container/entry.test.ts"];
 /** It starts only upstream's programs. */
@@ -70,7 +73,7 @@ export function preparePreviousSuite(tree: string, base: string): OtherSuite {
     .filter((file) => addedFiles.includes(file) || (needsBuild(tree, [file]) && !omittedFiles.includes(file)));
   const unknown = differences.find(({ file }) => file !== sections && !files.includes(file));
   if (unknown !== undefined) throw new Error(`Cannot check the difference in ${unknown.file}: no such test file runs`);
-  for (const path of programSources) {
+  for (const path of [...programSources, operatorSource]) {
     rmSync(join(tree, path), { recursive: true });
     symlinkSync(join(base, path), join(tree, path));
   }
