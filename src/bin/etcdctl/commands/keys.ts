@@ -68,12 +68,6 @@ export const lock: Command = {
   name: "lock",
   operands: "<lockname> [exec-command arg1 arg2 ...]",
   short: "Acquires a named lock",
-  long: `Holds the lock until the command ends, or without a command until it is interrupted. The command gets the variables
-ETCD_LOCK_KEY and ETCD_LOCK_REV.
-
-If the lease cannot be renewed, the command and its descendants get SIGTERM when a twentieth of the TTL is left, at most
-5 s, and SIGKILL before the lease expires. They are also stopped if the lock's key is deleted. The exit code is then 1.
-An etcdctl that is killed or suspended cannot stop them: use ETCD_LOCK_REV as a fencing token where that matters.`,
   flags: [{ name: "ttl", kind: "int", initial: "10", help: "timeout for session" }],
   load: async () => (await import("../concurrency.ts")).lock,
 };
