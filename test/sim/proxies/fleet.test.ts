@@ -282,9 +282,11 @@ test("the gRPC proxy's cache is used again after a watch event, and once authent
       await world.loop.sleep(300);
       return (await route.library.get(key, { serializable: true })) === undefined;
     };
-    await watch(route, ["common"]);
+    const stream = await watch(route, ["common"]);
     await write(1);
     assert.ok(await isCached("after an event"));
+    // A member ends the streams without a user when authentication is enabled.
+    stream.close({ cancels: true });
     await accounts.create();
     await world.loop.sleep(300);
     const { Authenticate, AuthDisable } = services["etcdserverpb.Auth"];
