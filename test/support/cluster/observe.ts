@@ -39,7 +39,10 @@ export interface Agreement {
 
 async function agreementAt(member: ClusterMember, revision: number): Promise<Agreement> {
   const { client } = member;
-  const { hash, compactRevision } = await client.request(HashKV, HashKVRequest.create({ revision: BigInt(revision) }));
+  const hashAt = (at: number) => client.request(HashKV, HashKVRequest.create({ revision: BigInt(at) }));
+  // Asked for its compact revision by number, only a member that ran the compaction returns the hash from before it.
+  const current = await hashAt(0);
+  const { hash, compactRevision } = current.header!.revision === revision ? current : await hashAt(revision);
   const { members } = await client.request(MemberList, MemberListRequest.create());
   const { leases } = await client.request(LeaseLeases, LeaseLeasesRequest.create());
   const list = AlarmRequest.create({ action: AlarmAction.GET });
