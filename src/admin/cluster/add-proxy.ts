@@ -99,6 +99,8 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
       ...(outdated.length === 0 ? [] : [revokeMachinesStep({ ids: outdated.map(({ id }) => id) }, { options })]),
       {
         text: `write ${listPaths(added)}${isSecure ? ", with the certificates" : ""}`,
+        // The operator may move a file as soon as its instructions are printed.
+        recurs: true,
         async run(reporter) {
           const issued = isSecure ? await issueForMachines(options, machines) : undefined;
           for (const host of added) {

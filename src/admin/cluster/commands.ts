@@ -12,7 +12,7 @@ import type { MemberReport } from "../observe/member-report.ts";
 import { ClusterAccess, initialCheckMs } from "./cluster-access.ts";
 import { listLeft } from "./confirm-outcome.ts";
 import { listTargets, planTlsMove, type TlsMoveOptions } from "./enable-tls.ts";
-import { type GrowOptions, isAwaited, isOnLoopback, planGrow, selectMissing } from "./grow.ts";
+import { type GrowOptions, isAwaited, isOnLoopback, listUnadded, planGrow, selectMissing } from "./grow.ts";
 import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
 import { pathOf } from "./machine-files.ts";
 import { type MoveOptions, planMove } from "./move.ts";
@@ -74,7 +74,10 @@ export async function prepareGrow(
     return hosts.filter((_, at) => exist[at]).map(({ name }) => name);
   };
   const written = await observe(options.outDirectory, listWritten);
-  return prepareTask(planGrow({ ...seen, ownAddress, written }, options), access, options);
+  const task = await prepareTask(planGrow({ ...seen, ownAddress, written }, options), access, options);
+  if (options.waits) return task;
+  // A new plan would write the join file again, if the operator has already moved it.
+  return { ...task, listUnmet: async () => listUnadded(await access.members(), options) };
 }
 
 /** @param options.readPlan - Describes the new member, whose address defaults to that of the former one. */

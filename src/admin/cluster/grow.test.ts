@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberReport } from "../observe/member-report.ts";
-import { type GrowObservation, planGrow } from "./grow.ts";
+import { type GrowObservation, type GrowOptions, listUnadded, planGrow } from "./grow.ts";
 
 const fact = <T>(value: T) => ({ isKnown: true, value, source: "" }) as const;
 
@@ -34,4 +34,11 @@ test("a cluster on the network keeps its scheme, and a new member is not its onl
   assert.deepEqual(grow(secure, secure, { allowsPlain: true }), ["https://10.0.0.2:2380"]);
   assert.throws(() => grow(secure, plain), /use TLS only for clients/);
   assert.deepEqual(grow(secure, plain, { allowsPlain: true }), ["http://10.0.0.2:2380"]);
+});
+
+test("--no-wait has its result once the machine's peer URL is listed, wherever the join file is", () => {
+  const options = { hosts: [{ name: "m2", address: "10.0.0.2" }], ports: { peer: 2380 } } as unknown as GrowOptions;
+  const listWith = (url: string) => listUnadded([{ name: "", peerUrls: [url] } as unknown as MemberReport], options);
+  assert.deepEqual(listWith("https://10.0.0.2:2380"), []);
+  assert.deepEqual(listWith("https://10.0.0.2:2381"), ["m2 is not a member"]);
 });

@@ -39,14 +39,22 @@ export interface GrowObservation extends Observation {
   readonly written: Fact<readonly string[]>;
 }
 
+function isAt({ peerUrls }: MemberReport, address: string, ports: GrowOptions["ports"]): boolean {
+  const urls = [true, false].map((isSecure) => urlAt(address, ports.peer, isSecure));
+  return peerUrls.some((url) => includesUrl(urls, url));
+}
+
+/** What --no-wait has left undone. A learner has no name until it starts. */
+export function listUnadded(members: readonly MemberReport[], { hosts, ports }: GrowOptions): string[] {
+  const absent = hosts.filter(({ address }) => !members.some((one) => isAt(one, address, ports)));
+  return absent.map(({ name }) => `${name} is not a member`);
+}
+
 /** The machines that are not voters yet. @throws {AdminError} */
 export function selectMissing(members: readonly MemberReport[], { hosts, ports, waits }: GrowOptions): Host[] {
-  const missing = hosts.filter(({ name, address }) => {
-    const urls = [true, false].map((isSecure) => urlAt(address, ports.peer, isSecure));
-    return !members.some(
-      (one) => one.name === name && !one.isLearner && one.peerUrls.some((url) => includesUrl(urls, url)),
-    );
-  });
+  const missing = hosts.filter(
+    ({ name, address }) => !members.some((one) => one.name === name && !one.isLearner && isAt(one, address, ports)),
+  );
   if (!waits && missing.length > 1) throw invalidArgument("--no-wait adds one machine at a time");
   return missing;
 }
