@@ -7,7 +7,7 @@
 //   quorum. So if the logs that may lack entries are no quorum, the most up-to-date of the others has all of them.
 import type { DataPosition } from "../../peer/index.ts";
 import { chooseRemedy } from "./choose-remedy.ts";
-import type { ClusterFacts, Facts, LogStep, Obstacle } from "./facts.ts";
+import type { BackendState, ClusterFacts, Facts, LogStep, Obstacle } from "./facts.ts";
 import {
   areAllKnown,
   canElect,
@@ -32,7 +32,7 @@ export function planLog(facts: Facts, cluster: ClusterFacts): LogStep | Obstacle
   const isAlone = cluster.peers.length === 0;
   // The vote of a single member does not matter, and a WAL that merely ends early has nothing more to give.
   if (log.opens && (isManual || forcedBy === "flag" || (isAlone && log.loss !== "entries"))) return { kind: "keep" };
-  const step = (hasIds && !isManual ? proveSafe(own, cluster) : undefined) ?? acceptLoss(own, cluster);
+  const step = (hasIds && !isManual ? proveSafe(own, facts.backend, cluster) : undefined) ?? acceptLoss(own, cluster);
   if (step !== undefined) return step;
   const remedy = chooseRemedy(facts, cluster);
   if (isAlone) return createObstacle("the WAL may have lost acknowledged writes", remedy);
@@ -48,7 +48,7 @@ export function planLog(facts: Facts, cluster: ClusterFacts): LogStep | Obstacle
   return createObstacle(reason, remedy);
 }
 
-function proveSafe(own: DataPosition, cluster: ClusterFacts): LogStep | undefined {
+function proveSafe(own: DataPosition, backend: BackendState, cluster: ClusterFacts): LogStep | undefined {
   const leader = cluster.quorum?.leader;
   if (leader !== undefined)
     return { kind: "rewrite", term: leader.term, indexMin: includes(own, leader) ? 0 : leader.index };
@@ -60,11 +60,13 @@ function proveSafe(own: DataPosition, cluster: ClusterFacts): LogStep | undefine
   if (own.hasAllEntries) return { kind: "rewrite", term, indexMin: 0 };
   if (isQuorum(cluster.voters - complete.length, cluster.voters)) return undefined;
   if (complete.every(({ last }) => compareEntries(own.last, last) >= 0)) return { kind: "rewrite", term, indexMin: 0 };
+  if (cluster.voters !== 2 || voters.length !== 1) return undefined;
   // Of two voters, neither is elected without the other, so the complete log wins. The new term ends a leadership that
-  // counts on the lost entries.
-  return cluster.voters === 2 && voters.length === 1
-    ? { kind: "rewrite", term: term + 1, indexMin: 0, incomplete: {} }
-    : undefined;
+  // counts on the lost entries. A member that has lost its backend too would catch up through earlier configurations,
+  // and elect itself in one where it was the only voter. So it takes a copy.
+  const { commit } = complete[0]!;
+  const knowsMembers = (backend.kind === "intact" && backend.index > 0) || includes(own, commit);
+  return { kind: "rewrite", term: term + 1, indexMin: knowsMembers ? 0 : commit.index, incomplete: {} };
 }
 
 /** The operator's consent on one member applies to all that wait with it. Any later commit makes it void. */

@@ -262,6 +262,16 @@ test("members without a leader continue where nothing can be lost, and otherwise
   assert.equal(outcome([]), "accept-loss");
 });
 
+test("one of two voters takes a copy if it has lost its backend and committed entries, and only then", () => {
+  const step = (backend: BackendState, peer: PeerState) => {
+    const plan = decide(factsOf(lostEnd, backend, clusterOf([peer]), 0));
+    return plan.kind === "repair" && plan.backend.kind;
+  };
+  const lost: BackendState = { kind: "damaged", cause, opens: false };
+  assert.deepEqual([step(lost, "ahead"), step({ kind: "intact", index: 0 }, "ahead")], ["fetch", "fetch"]);
+  assert.deepEqual([step(backends[0]!, "ahead"), step(lost, "level")], ["keep", "replay"]);
+});
+
 test("an accepted loss raises the revision, unless some member could not apply that", () => {
   const cluster = clusterOf(["level", "lostEntries"], ["level"]);
   const outcome = (peers: ClusterFacts["peers"]) => {
