@@ -4,7 +4,7 @@ import type { CommitRecords } from "./commit-records.ts";
 import { hashMachine, hashParts, listTestInputs } from "./inputs.ts";
 import type { ProgressOptions } from "./progress.ts";
 import { type FileResult, runFile } from "./run-file.ts";
-import { type FileRunner, runBatches } from "./run-files.ts";
+import { type FileRunner, runAndReport } from "./run-files.ts";
 import { type Attempt, addTestNames, createFindings, type Findings, StepRecords } from "./step-records.ts";
 import { buildForTests } from "./test-build.ts";
 import { needsBuild } from "./weight.ts";
@@ -86,7 +86,7 @@ export class CachedChecks implements Disposable {
       if (!check.readsTree || commit.isUnchanged()) this.#record(check, result, findings);
       return result;
     };
-    return runBatches([...due.keys()], run, { ...this.#options, name, tests: findings.tests });
+    return runAndReport([...due.keys()], run, { ...this.#options, name, tests: findings.tests });
   }
 
   runOtherSuite({ name, env = {}, findings, prepare }: OtherSuiteStep): Promise<boolean> {
@@ -102,7 +102,7 @@ export class CachedChecks implements Disposable {
       this.#record(findCheck(file), result, findings);
       return result;
     };
-    return runBatches(due, run, { ...this.#options, tree, name, tests: findings.tests });
+    return runAndReport(due, run, { ...this.#options, tree, name, tests: findings.tests });
   }
 
   /** Builds the programs from the base, if the files may need them. */

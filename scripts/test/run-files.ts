@@ -1,8 +1,9 @@
-// Runs test files in batches by weight.
+// Runs test files in a queue, and reports their results.
 import { spawnSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { Progress, type ProgressOptions, saveCosts } from "./progress.ts";
+import { runQueue } from "./queue.ts";
 import { type FileResult, runFile, testNodeFlags } from "./run-file.ts";
 import { addTestNames, type TestNames } from "./step-records.ts";
 import { buildForTests } from "./test-build.ts";
@@ -14,10 +15,10 @@ const compileCache = join(root, "node_modules/.cache/test-bytecode");
 /** For fewer files, compiling all sources in advance takes longer than it saves. */
 const precompiledFilesMin = 10;
 
-/** @param worker - is below twice the number of cores, and no two files that run at the same time share it */
+/** @param worker - no two files that run at the same time share it */
 export type FileRunner = (file: string, worker: number) => Promise<FileResult>;
 
-interface BatchOptions extends ProgressOptions {
+interface ReportOptions extends ProgressOptions {
   /** The tree that gets dist/costs. @default this repository */
   readonly root?: string;
   /** The tree that has the files. @default root */
@@ -28,7 +29,7 @@ interface BatchOptions extends ProgressOptions {
   readonly tests?: TestNames;
 }
 
-interface RunOptions extends BatchOptions {
+interface RunOptions extends ReportOptions {
   /** Added to the environment of the tests. */
   readonly env?: NodeJS.ProcessEnv;
   /** Flags of Node, such as `--test-name-pattern=lease`. */
@@ -36,17 +37,16 @@ interface RunOptions extends BatchOptions {
 }
 
 /** Runs all files, also after a failure. @returns whether every test passed */
-export async function runBatches(files: readonly string[], run: FileRunner, options: BatchOptions): Promise<boolean> {
+export async function runAndReport(
+  files: readonly string[],
+  run: FileRunner,
+  options: ReportOptions,
+): Promise<boolean> {
   const costs = join(options.root ?? root, "dist/costs");
   const tree = options.tree ?? options.root ?? root;
   const progress = new Progress(files.length, options);
-  for (const batch of schedule(tree, files, availableParallelism())) {
-    const waiting = batch.files.values();
-    const work = async (_: unknown, worker: number): Promise<void> => {
-      for (const file of waiting) progress.add(await run(file, worker));
-    };
-    await Promise.all(Array.from({ length: batch.concurrency }, work));
-  }
+  const runOne = async (file: string, worker: number): Promise<void> => progress.add(await run(file, worker));
+  await runQueue(schedule(tree, files), runOne, { cores: availableParallelism() });
   const { results } = progress;
   if (options.name !== undefined && results.length > 0) saveCosts(join(costs, options.name), results);
   if (options.tests !== undefined) for (const { tests } of results) addTestNames(options.tests, tests);
@@ -73,7 +73,7 @@ export function runFiles(files: readonly string[], options: RunOptions = {}): Pr
     });
   }
   const fileOptions = { cwd: root, env, flags: options.flags ?? [], isLive: files.length === 1 };
-  return runBatches(files, (file) => runFile(file, fileOptions), options);
+  return runAndReport(files, (file) => runFile(file, fileOptions), options);
 }
 
 /** Node merges the coverage of several files only if its own runner starts them. */

@@ -79,11 +79,15 @@ test("a file that reaches a launcher of clusters gets a core, and a timing test 
     "test/support/cluster.ts": '// @weight core\nimport "./scenario.ts";',
   });
   assert.deepEqual(
-    schedule(root, Object.keys(tests), 2).map(({ files, concurrency }) => [concurrency, files]),
+    schedule(root, Object.keys(tests)).map(({ file, cores }) => [cores, file]),
     [
-      [4, ["test/b.test.ts", "src/unit.test.ts"]],
-      [2, ["test/c.full.test.ts", "test/a.test.ts"]],
-      [1, ["test/e.test.ts", "test/f.test.ts", "test/d.timing.test.ts"]],
+      [1, "test/c.full.test.ts"],
+      [1, "test/a.test.ts"],
+      [0.5, "test/b.test.ts"],
+      [0.5, "src/unit.test.ts"],
+      [Infinity, "test/d.timing.test.ts"],
+      [Infinity, "test/e.test.ts"],
+      [Infinity, "test/f.test.ts"],
     ],
   );
 });

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { findRelativeImports, type SourceFile } from "../lint/imports.ts";
 import { tierOf } from "./tiers.ts";
 
-export interface Batch {
-  readonly files: readonly string[];
-  /** Files that run at the same time. */
-  readonly concurrency: number;
+export interface QueuedFile {
+  readonly file: string;
+  /** Its weight. Infinite if it runs alone. */
+  readonly cores: number;
 }
 
 /** The product's code is not searched, except for the parts that serve tests. */
@@ -43,9 +43,9 @@ export function listTestCode(root: string, testFile: string, except?: string): S
   return files;
 }
 
-function findWeight(root: string, testFile: string): "machine" | "core" | "light" {
-  if (reaches(root, { testFile, pattern: /^\/\/ @weight machine$/m })) return "machine";
-  return reaches(root, { testFile, pattern: /^\/\/ @weight core$/m }) ? "core" : "light";
+function findWeight(root: string, testFile: string): number {
+  if (tierOf(testFile) === "timing" || reaches(root, { testFile, pattern: /^\/\/ @weight machine$/m })) return Infinity;
+  return reaches(root, { testFile, pattern: /^\/\/ @weight core$/m }) ? 1 : 0.5;
 }
 
 /** Whether one of the tests may start a built program. */
@@ -63,20 +63,15 @@ export function isExplored(root: string, testFile: string): boolean {
 }
 
 /**
- * Splits the files into batches, to be run one after another. In each, the full tier's files are first, as they take
- * longest.
+ * Orders the files by their likely duration, so that the cores stay busy until the end: the full tier's, clusters,
+ * other programs, unit tests. Those that run alone come last.
  */
-export function schedule(root: string, files: readonly string[], cores: number): Batch[] {
-  const { timing = [], full = [] } = Object.groupBy(files, tierOf);
-  const rest = files.filter((path) => !timing.includes(path) && !full.includes(path));
-  const inOrder = [...full, ...rest.sort((a, b) => isUnitTest(a) - isUnitTest(b))];
-  const { light = [], core = [], machine = [] } = Object.groupBy(inOrder, (testFile) => findWeight(root, testFile));
-  return [
-    // Most of them wait for other programs much of the time.
-    { files: light, concurrency: 2 * cores },
-    { files: core, concurrency: cores },
-    { files: [...machine, ...timing], concurrency: 1 },
-  ].filter((batch) => batch.files.length > 0);
+export function schedule(root: string, files: readonly string[]): QueuedFile[] {
+  const rank = ({ file, cores }: QueuedFile): number => {
+    if (cores === Infinity) return 4;
+    if (tierOf(file) === "full") return 0;
+    if (cores === 1) return 1;
+    return file.startsWith("src/") ? 3 : 2;
+  };
+  return files.map((file) => ({ file, cores: findWeight(root, file) })).sort((a, b) => rank(a) - rank(b));
 }
-
-const isUnitTest = (path: string): number => Number(path.startsWith("src/"));
