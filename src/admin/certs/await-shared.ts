@@ -20,7 +20,8 @@ export async function awaitShared(ca: Ca, settings: Settings): Promise<void> {
   if (source.kind !== "member" || !source.isLocal) {
     throw new AdminError(`${settings.name} is not running: the other members get this change when it starts`);
   }
-  const others = members.filter(({ name }) => name !== settings.name);
+  // A member without a name has not started yet. Whatever responds at its address is the machine's former member.
+  const others = members.filter(({ name }) => name !== settings.name && name !== "");
   const poll = async () => {
     const pages = await Promise.all(
       others.map(({ peerUrls }) =>
