@@ -216,6 +216,7 @@ export class FaultSite {
     const browser = await startBrowser();
     this.#cleanups.push(browser.stop);
     this.#page = await browser.context.newPage();
-    await this.#page.goto(`${/http\S+/.exec(served.stdout)![0]}#/cluster`);
+    await this.#page.goto(/http\S+/.exec(served.stdout)![0]);
+    await this.#page.getByRole("link", { name: "Cluster", exact: true }).click();
   }
 }
