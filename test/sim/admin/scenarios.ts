@@ -268,32 +268,23 @@ async function recover(story: Story, isLearnerAhead = false): Promise<void> {
   checkRevoked(story, serialNumbers);
 }
 
-/** Each step succeeds, but the result is not the planned one. */
+/** Each step succeeds, but the result is not the planned one. A join file that is moved at once is no such case. */
 const unmetPlans: Scenario = async (story) => {
   const { site, operator } = story;
   const [own, other] = (await story.begin({ size: 3, isSecure: false })) as [Host, Host, Host];
-  const requireFailure = async (args: readonly string[], reason: RegExp): Promise<void> => {
-    const { exit, lines } = await operator.run(own, [
-      "cluster",
-      ...args,
-      "--endpoints",
-      clientUrlOf(own),
-      ...story.login,
-    ]);
-    const isReported =
-      exit === 1 && /^Error: all steps have run, but /.test(lines.at(-1)!) && reason.test(lines.at(-1)!);
-    site.check(isReported, "a command fails unless it observes its result", site.mask(lines.join("\n")));
-  };
+  const run = (args: readonly string[]): Promise<Outcome> =>
+    operator.run(own, ["cluster", ...args, "--endpoints", clientUrlOf(own), ...story.login]);
   other.isRestartPending = true;
-  await requireFailure(
-    ["restart", "--when-safe", ...restartFlags, ...wait],
-    /m2 .* does not run its installed release/,
-  );
+  const { exit, lines } = await run(["restart", "--when-safe", ...restartFlags, ...wait]);
+  const isReported = /^Error: all steps have run, but .*m2 .* does not run its installed release/.test(lines.at(-1)!);
+  site.check(exit === 1 && isReported, "a command fails unless it observes its result", site.mask(lines.join("\n")));
   operator.obeys = false;
   operator.observers = [{ printed: (line) => line.includes("now run") && rmSync(own.at("out/web1.join")) }];
-  await requireFailure(
-    ["add-proxy", `web1=${addressOf(21)}`, "--out", own.at("out")],
-    /still to do: write .*web1.join/,
+  const added = await run(["add-proxy", `web1=${addressOf(21)}`, "--out", own.at("out")]);
+  site.check(
+    added.exit === 0,
+    "a command succeeds if its instructions are followed",
+    site.mask(added.lines.join("\n")),
   );
 };
 
