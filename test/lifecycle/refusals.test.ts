@@ -27,6 +27,7 @@ test("a command that refuses has changed no file", async (t) => {
 
   await t.test("init", async () => {
     await other.refuses([...init, `n1=${absent}`], /could not start/);
+    await other.refuses([...init, `n1=${other.address},root=${m1.address}`], /root is the name of the root user/);
     writeFileSync(other.at("n2.conf"), "");
     await other.refuses([...init, `n1=${other.address},n2=${m1.address}`, "--other-hosts", other.directory], /exists/);
     mkdirSync(other.at("pki"));

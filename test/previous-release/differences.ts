@@ -202,4 +202,14 @@ export const differences: readonly Difference[] = [
       ],
     ],
   ),
+  ...explain("It reads the join file again after the member has joined.", "The command now deletes its own copy", [
+    [
+      "test/lifecycle/automation.test.ts",
+      "commands converge, and report whether they have changed anything > a member is added without a waiting command, and gets the settings of the cluster",
+      "m4.join: ENOENT",
+    ],
+  ]),
+  ...explain("A member named root is refused with another message.", "`init` no longer writes that certificate", [
+    ["test/lifecycle/refusals.test.ts", "a command that refuses has changed no file > init", "root is the name of"],
+  ]),
 ];

@@ -75,8 +75,11 @@ export async function checkRecipients(
   }
 }
 
-function checkKind({ name, kind }: Recipient, existing: Recipient["kind"] = kind): void {
-  if (existing !== kind) throw invalidArgument(`${name} is already a ${existing}: choose another name`);
+function checkKind({ name, kind }: Recipient, existing: Recipient["kind"] | undefined): void {
+  if (existing === undefined && name === "root" && kind !== "client") {
+    throw invalidArgument("root is the name of the root user's certificate: choose another name");
+  }
+  if ((existing ?? kind) !== kind) throw invalidArgument(`${name} is already a ${existing}: choose another name`);
 }
 
 /** Issues and writes the holder's certificate, and the identities of a member's machine. */
