@@ -1,7 +1,7 @@
 // Runs those tests of the previous release that have since lost or changed a line, unchanged, against this tree's
 // programs and packages. A change can rewrite its own tests, but not those.
 import { execFile, execFileSync } from "node:child_process";
-import { rmSync, symlinkSync } from "node:fs";
+import { copyFileSync, rmSync, symlinkSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { applianceVersion } from "../../src/platform/base/version.ts";
 import { differences } from "../../test/previous-release/differences.ts";
@@ -23,8 +23,9 @@ const sections = "test/appliance/sections";
  */
 const programSources = ["src/bin", "src/admin/durable-changes.ts"];
 
-/** It plays the operator, who runs whichever commands a program prints. */
+/** These play the operator, who runs whichever commands a program prints. */
 const operatorSource = "test/support/copy-files.ts";
+const operatorScript = "test/appliance/machines";
 
 /** It starts a program without the helpers by which `needsBuild` recognizes a test. */
 const addedFiles = ["test/server/container/entry.test.ts"];
@@ -94,6 +95,7 @@ export async function testPreviousPackages({ tree, cache, tests }: PackageRun): 
   const parts = [0, 1].map((part) => rewritten.filter((_, at) => at % 2 === part)).filter(({ length }) => length > 0);
   if (parts.length === 0) return true;
   checkOut(tree);
+  copyFileSync(join(root, operatorScript), join(tree, operatorScript));
   if (!(await succeeds(script, ["--cache", cache, "--keep", keptDirectory, "--prepare"]))) return false;
   if (!(await succeeds(script, ["--cache", cache, "--prepare"], { cwd: tree }))) return false;
   const runPart = (part: readonly string[]) =>

@@ -212,4 +212,11 @@ export const differences: readonly Difference[] = [
   ...explain("A member named root is refused with another message.", "`init` no longer writes that certificate", [
     ["test/lifecycle/refusals.test.ts", "a command that refuses has changed no file > init", "root is the name of"],
   ]),
+  ...explain("It runs the script by its former name.", "the script `/usr/lib/etcd/import-official-data`", [
+    [
+      "test/appliance/sections",
+      "from-debian > once, also under the script's earlier name",
+      "import-official-data: No such file",
+    ],
+  ]),
 ];
