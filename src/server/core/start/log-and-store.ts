@@ -19,7 +19,7 @@ import type { ConsistentIndex } from "../../../store/backend/index.ts";
 import { raftpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import { restoreRemedy } from "../repair/describe-decision.ts";
-import { StartError } from "./start-error.ts";
+import { BackendBehindError } from "./start-error.ts";
 
 interface StoreSide {
   /** The last log entry in the store. */
@@ -42,19 +42,25 @@ type StoreMembers = readonly { readonly id: bigint; readonly isLearner: boolean 
  * entries would get indexes that count as applied. The lost entries may include changes of members, so the store
  * determines the voters.
  *
- * @throws {StartError} If entries between the backend's consistent index and the start of the WAL are missing.
+ * @throws {BackendBehindError} If entries between the backend's consistent index and the start of the WAL are missing.
  */
 export async function reconcile(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
-  const { persisted } = log;
+  checkNotBehind(log, store);
+  const { snapshot, entries } = log.persisted;
+  const { consistentIndex } = store;
+  const end = (snapshot?.metadata.index ?? 0) + entries.length;
+  return consistentIndex.index <= end ? withCommitOf(log, consistentIndex) : continueAfterStore(log, store);
+}
+
+/** @throws {BackendBehindError} */
+export function checkNotBehind(log: OpenedLog, store: Pick<StoreSide, "consistentIndex" | "storePath">): void {
   const { index } = store.consistentIndex;
-  const begin = persisted.snapshot?.metadata.index ?? 0;
+  const begin = log.persisted.snapshot?.metadata.index ?? 0;
   if (index < begin) {
-    throw new StartError(
+    throw new BackendBehindError(
       `Cannot start: the backend at ${store.storePath} is at index ${index}, but the WAL starts after index ${begin}; put the backend back, or ${restoreRemedy}`,
     );
   }
-  const end = begin + persisted.entries.length;
-  return index <= end ? withCommitOf(log, store.consistentIndex) : continueAfterStore(log, store);
 }
 
 /**

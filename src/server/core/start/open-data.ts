@@ -4,15 +4,17 @@ import { BoltError } from "../../../store/backend/bolt/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { MemberDeps, MemberDirs } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import { describeDamage, isStoreDamage } from "../repair/data-fault.ts";
+import { type DataFault, describeDamage, isStoreDamage } from "../repair/data-fault.ts";
 import type { Facts } from "../repair/facts.ts";
 import type { FoundLog } from "../repair/inspect-log.ts";
 import { uncachedDisk } from "../repair/scrubber.ts";
 import type { RuntimeDeps } from "../runtime/runtime-deps.ts";
 import type { LoadedState } from "../state-machine/load-state.ts";
 import { finishReplacement } from "./finish-replacement.ts";
+import { checkNotBehind } from "./log-and-store.ts";
 import { listMembers, openMemberLog } from "./open-log.ts";
 import { repairData } from "./repair-data.ts";
+import { BackendBehindError } from "./start-error.ts";
 
 type DataDeps = MemberDeps & Pick<RuntimeDeps, "repair" | "storeFiles" | "load"> & { readonly dirs: MemberDirs };
 
@@ -32,17 +34,20 @@ export async function openData(options: MemberOptions, deps: DataDeps): Promise<
   try {
     return await open(options, { ...deps, found });
   } catch (error) {
-    if (!isStoreDamage(error) && !(error instanceof BoltError)) throw error;
-    // Loading checks more than checksums.
-    const fault = {
-      kind: "damaged",
-      cause: describeDamage(error),
-      peers: [],
-      isFatal: true,
-      isHidden: !isUnreadable(error),
-    } as const;
+    const fault = findFault(error);
+    if (fault === undefined) throw error;
     return open(options, { ...deps, found: await repairData({ ...repairDeps, fault }) });
   }
+}
+
+/** The fault that a failure to open the inspected data shows, if any. */
+function findFault(error: unknown): DataFault | undefined {
+  // Damage since the inspection can cut off the backend's last writes. Another inspection sees the gap by itself.
+  if (error instanceof BackendBehindError)
+    return { kind: "damaged", cause: "the backend is behind the WAL", peers: [] };
+  if (!isStoreDamage(error) && !(error instanceof BoltError)) return undefined;
+  // Loading checks more than checksums.
+  return { kind: "damaged", cause: describeDamage(error), peers: [], isFatal: true, isHidden: !isUnreadable(error) };
 }
 
 async function findForce({ forceNewCluster, recovery }: MemberOptions): Promise<Facts["forcedBy"]> {
@@ -56,6 +61,7 @@ async function open(options: MemberOptions, deps: DataDeps & { readonly found?: 
   try {
     log = await openMemberLog(options, deps, deps.dirs);
     backend = await finishReplacement(log.persisted.snapshot, { ...deps, backend });
+    checkNotBehind(log, { consistentIndex: backend.consistentIndex, storePath: deps.dirs.store });
     // A member that starts with damaged values must not offer its backend to the others.
     if (deps.repair?.isIntact === false) await backend.scrub(uncachedDisk(deps.disk));
     return { log, loaded: await deps.load(backend, { pageCacheBytesMax: options.pageCacheBytesMax }) };

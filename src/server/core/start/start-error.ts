@@ -5,6 +5,9 @@ export class StartError extends Error {
   override readonly name = "StartError";
 }
 
+/** The entries between the backend's consistent index and the start of the WAL are missing. */
+export class BackendBehindError extends StartError {}
+
 export function removedError(id: bigint): StartError {
   return new StartError(
     `Cannot start: member ${formatHexId(id)} has been permanently removed from its cluster; remove its data directory, and add it as a new member`,
