@@ -49,7 +49,6 @@ export function damageFile(
   else if (way === "sector unreadable") file.breakSector(at);
   else if (way === "file truncated") file.loseFrom(at);
   else file.damage(way === "sector zeroed" ? Buffer.alloc(length) : random.bytes(length), sector);
-  machine.isDamagedSinceStart = true;
   machine.damagedPaths.add(path);
   count(`damaged ${kind}: ${way}`);
   trace.add(`fault: ${way} at ${at} of ${syncedBytes} in ${path} of ${name}`);

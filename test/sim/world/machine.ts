@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import {
   type DataCondition,
+  isDiskFull,
   isUnreadable,
   type LogFields,
   type Logger,
@@ -19,7 +20,6 @@ import {
   type RunningMember,
   startMember,
 } from "../../../src/server/core/index.ts";
-import { StartError } from "../../../src/server/core/start/start-error.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
@@ -83,8 +83,6 @@ export class Machine {
   cleanScrubsAtMs: number[] = [];
   /** Some of its files were damaged at some time. */
   isDamaged = false;
-  /** The current process may have inspected a file before its damage. */
-  isDamagedSinceStart = false;
   readonly damagedPaths = new Set<string>();
   readonly #deps: MachineDeps;
   readonly #clockFaults: ClockFaults;
@@ -166,7 +164,6 @@ export class Machine {
     const { loop, trace } = this.#deps;
     const incarnation = new Incarnation(loop);
     this.#state = { kind: "starting", incarnation };
-    this.isDamagedSinceStart = false;
     trace.add(`${this.name} starts`);
     if (!this.#hasRun) this.#deps.firstStart(this);
     this.#start(incarnation, fault).catch((error: unknown) => this.#ended(incarnation, error));
@@ -357,10 +354,8 @@ export class Machine {
       this.retire();
       return;
     }
-    const lacksSpace = this.disks.hasBeenFull && this.#state.kind === "starting";
-    // The next start inspects the files again, and must repair them.
-    const isOutdated = error instanceof StartError && this.isDamagedSinceStart;
-    const isExplained = this.#mayFail || this.explains(error) || isOutdated || lacksSpace;
+    const lacksSpace = this.disks.hasBeenFull && this.#state.kind === "starting" && isDiskFull(error);
+    const isExplained = this.#mayFail || this.explains(error) || lacksSpace;
     this.crash("process");
     if (!isExplained) {
       failed(this, error);
