@@ -20,6 +20,7 @@ import {
   type RunningMember,
   startMember,
 } from "../../../src/server/core/index.ts";
+import { stagingDirs } from "../../../src/server/core/start/install-files.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
@@ -83,6 +84,7 @@ export class Machine {
   cleanScrubsAtMs: number[] = [];
   /** Some of its files were damaged at some time. */
   isDamaged = false;
+  /** The files that were damaged since a repair last replaced the backend. */
   readonly damagedPaths = new Set<string>();
   readonly #deps: MachineDeps;
   readonly #clockFaults: ClockFaults;
@@ -365,10 +367,19 @@ export class Machine {
     this.#deps.loop.after(restartMs, () => this.switchOn());
   }
 
+  /** The replacement reuses the names of the old files. It keeps any damage that it got while it was built. */
+  #forgetReplacedBackend(): void {
+    const staged = stagingDirs(dirs).store;
+    const kept = [...this.damagedPaths].filter((path) => path.startsWith(`${staged}/`));
+    this.damagedPaths.clear();
+    for (const path of kept) this.damagedPaths.add(path.replace(staged, dirs.store));
+  }
+
   #logger(): Logger {
     const { trace, count } = this.#deps;
     const log = (level: LogLevel) => (msg: string, fields?: LogFields) => {
       if (/^(rebuilt the|repaired the member|raised the|kept a copy)/.test(msg)) count(msg);
+      if (msg === "moved the damaged store aside") this.#forgetReplacedBackend();
       // Only a repair can make a leader forget its terms.
       if (msg.startsWith("kept a copy") && !this.#deps.repairsData) this.#deps.failed(this, new Error(msg));
       trace.add(`${this.name} ${level}: ${msg}${fields === undefined ? "" : ` ${inLine(fields)}`}`);
