@@ -219,4 +219,7 @@ export const differences: readonly Difference[] = [
       "import-official-data: No such file",
     ],
   ]),
+  ...explain("The rebuild itself has revoked the lost machine.", "and a rebuild could succeed without a", [
+    ["test/appliance/sections", "rebuild > the lost machine is revoked", "No machine is lost"],
+  ]),
 ];
