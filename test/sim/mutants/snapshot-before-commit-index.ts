@@ -12,5 +12,7 @@ export const snapshotBeforeCommitIndex: Mutant = {
       replace: "const confState = lastConfState(persisted, () => true);",
     },
   ],
-  seeds: 400,
+  // Random runs rarely lose power at that moment after a snapshot that changes the members.
+  script: "src/server/core/consensus/raft-loop.test.ts",
+  seeds: 1,
 };
