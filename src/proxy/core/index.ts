@@ -1,5 +1,6 @@
 // What both proxies share: the connections to members, failover, watches and lease renewals.
 export { type Caller, formatIdentity, listCredentials, localClientField } from "./calls/caller.ts";
+export { noteRevision, readRevision } from "./calls/header-revision.ts";
 export { keepAliveMethod } from "./calls/lease-renewals.ts";
 export { callMember, MemberCall, type MemberRequest } from "./calls/member-call.ts";
 export { encoded, lostText, prefixBytes } from "./calls/member-stream.ts";

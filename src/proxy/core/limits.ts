@@ -11,7 +11,7 @@ export const memberLimits = {
   silenceMs: 5_000,
   /** Members disconnect a client that pings more than once in 5 s, unless they have sent a response in between. */
   pingMs: 6_000,
-  /** Connections to one member; another is opened when a member allows no more streams on the first ones. */
+  /** Connections of one lane to one member. Another is opened when the member allows no more streams on the others. */
   connectionsMax: 16,
   /** While no member can serve, the pause between dials doubles from the first value to the maximum. */
   redialMs: 250,
@@ -51,7 +51,7 @@ export const streamLimits = {
   watcherBytes: 1_000,
   /** Larger responses wait for memory before they are read, or pass in pieces. */
   smallResponseBytes: 16 * kib,
-  /** A larger watch response passes in pieces, unless the proxy has to read it. */
+  /** A larger watch response passes in pieces, unless the proxy has to read it. So do all if memory is short. */
   watchResponseBytesMax: 1 * mib,
   /** As at a member. */
   watchersPerStreamMax: 100_000,
@@ -66,6 +66,8 @@ export const streamLimits = {
   progressRetryMs: 250,
   /** Without ordered progress: an event arrives within this time after a progress response that has overtaken it. */
   overtakenMsMax: 15_000,
+  /** A stream that cannot leave a shared feed within this time creates its new watches there. */
+  handoverMs: 2_000,
   /** The pause before the read is repeated that shows whether the cluster's revision has gone back. */
   revertRetryMs: 1_000,
 } as const;

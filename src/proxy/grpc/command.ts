@@ -138,14 +138,14 @@ const serviceFlags: readonly Flag[] = [
     name: "advertise-client-url",
     kind: "string",
     initial: "127.0.0.1:23790",
-    help: "address of this proxy in member lists (empty: clients see the cluster's members)",
+    help: "address of this proxy in member lists; follows --listen-addr unless set (empty: clients see the members)",
   },
   { name: "resolver-prefix", kind: "string", help: "key prefix under which a group of proxies registers" },
   { name: "resolver-ttl", kind: "int", help: "TTL in seconds of the proxy's registration" },
   {
     name: "experimental-serializable-ordering",
     kind: "bool",
-    help: "serializable reads never go back to an earlier revision",
+    help: "keep serializable reads from going back to an earlier revision; the proxy always does",
   },
   {
     name: "experimental-leasing-prefix",

@@ -17,7 +17,7 @@ export const proxyLimits = {
   eventBytes: 600,
   /** The share of the memory budget for the events of one revision, which are then encoded again. */
   revisionShare: 1 / 3,
-  /** A stream with more different watches is not shared. When it leaves the others, each has to be created again. */
+  /** A stream with more different watches is not shared. When it leaves the others, each is created again. */
   sharedWatchesMax: 16,
   /** A stream is not shared for this long after it has left the others, or after its client has been too slow. */
   unsharedMs: 5_000,
@@ -40,8 +40,6 @@ export const proxyLimits = {
   cachedAgeMaxMs: 5_000,
   /** Responses above this size are not cached. */
   cachedResponseBytesMax: mib,
-  /** Cached ranges that span more than one key. Every write scans all of them. */
-  cachedIntervalsMax: 256,
   /** Interval at which a key's owner is checked, after it was asked to release the key. */
   ownerPollIntervalMs: 10,
   /** Time after which the keys of a proxy that was killed can be written again. */

@@ -26,7 +26,9 @@ export interface ListenerTlsSettings {
 export function proxyGroup(flags: FlagValues): ProxyGroup {
   const prefix = flags.text("resolver-prefix");
   const ttlSeconds = Number(flags.integer("resolver-ttl"));
-  const advertised = flags.text("advertise-client-url");
+  const advertised = flags.isGiven("advertise-client-url")
+    ? flags.text("advertise-client-url")
+    : toAdvertised(flags.text("listen-addr"));
   if (prefix !== "" && ttlSeconds < 1) {
     throw new Error(
       `invalid resolver-ttl ${ttlSeconds}; expected a positive number of seconds when --resolver-prefix is set`,
@@ -39,6 +41,11 @@ export function proxyGroup(flags: FlagValues): ProxyGroup {
     throw new Error('invalid advertise-client-url ""; expected the proxy address when --resolver-prefix is set');
   }
   return { advertised, prefix, ttlSeconds, host: hostname() };
+}
+
+/** An address for all interfaces means nothing to a client, so the machine's name replaces it. */
+function toAdvertised(listenAddress: string): string {
+  return listenAddress.replace(/^(0\.0\.0\.0|\[::\])?(?=:\d+$)/, hostname());
 }
 
 /** @throws {Error} */

@@ -96,7 +96,6 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     namespace,
     clock,
     metrics,
-    isOrdered: flags.bool("experimental-serializable-ordering"),
     leasing,
     budget,
     messages: flags.bool("experimental-enable-grpc-logging") ? new MessageLog(logger) : undefined,

@@ -94,6 +94,16 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     return this.#streams.size + this.#resets.waitingCount < Math.max(1, this.#streamsMax - 1);
   }
 
+  /** Whether half of the streams that the server allows would remain free after another request. */
+  get isHalfFree(): boolean {
+    return this.hasRoom && this.#streams.size + 1 <= this.#streamsMax / 2;
+  }
+
+  /** The server's limit for concurrent streams. */
+  get streamsMax(): number {
+    return this.#streamsMax;
+  }
+
   /** Whether requests can be sent, as long as the server allows more streams. */
   get isOpen(): boolean {
     return this.#state === "open";

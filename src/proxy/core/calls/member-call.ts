@@ -18,7 +18,7 @@ export interface MemberRequest extends Caller {
   /** The call continues for other clients after `memory` is closed. */
   readonly isShared?: boolean;
   readonly timeoutMs?: number | undefined;
-  /** A longer response is passed on as it arrives. @default none is */
+  /** A longer response is passed on as it arrives, and any large one if memory is short. @default none is */
   readonly wholeBytesMax?: number | undefined;
   readonly receiveBytesMax?: number | undefined;
   /** Makes the call fail with this message as soon as no member accepts a connection, instead of waiting for one. */
@@ -68,11 +68,13 @@ export class MemberCall {
 
   #acquire(): void {
     const { path, memory, formatUnreachable } = this.#request;
-    const lane = chooseLane(memory, methodAt(path).kind === "renewals");
-    const request = { session: this.#session, lane, failsFast: formatUnreachable !== undefined };
-    this.#stopWaiting = this.#pool.acquire(request, (link) => {
+    const method = methodAt(path);
+    const lane = chooseLane(memory, method.kind === "renewals");
+    const request = { session: this.#session, lane, method, failsFast: formatUnreachable !== undefined };
+    this.#stopWaiting = this.#pool.acquire(request, (link, limit) => {
       if (link !== undefined) return this.#send(link);
-      this.#end({ code: StatusCode.unavailable, message: formatUnreachable?.() ?? this.#pool.formatNoMemberError() });
+      const message = limit ?? formatUnreachable?.() ?? this.#pool.formatNoMemberError();
+      this.#end({ code: StatusCode.unavailable, message });
     });
   }
 
@@ -95,13 +97,17 @@ export class MemberCall {
     };
     const stream: MemberStream = new MemberStream(link, {
       path,
+      session: this.#session,
       metadata: leftMs === undefined ? metadata : [...metadata, ["grpc-timeout", formatTimeout(leftMs)]],
       memory,
       use: { ...use, onStall, requestBytes: message.length },
       wholeBytesMax,
       receiveBytesMax,
       onMessage: deliver,
-      onLarge: (head) => deliver(stream.passLarge(head)),
+      onLarge: (head) => {
+        if (wholeBytesMax === Number.POSITIVE_INFINITY) stream.readLarge(head);
+        else deliver(stream.passLarge(head));
+      },
       onEnd: (failure) => {
         this.#hasMoved ||= failure?.kind === "stalled";
         if (failure !== undefined && this.#mayRetry(failure, link.member)) this.#acquire();

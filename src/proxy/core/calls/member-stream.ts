@@ -20,7 +20,10 @@ import {
 } from "../../../wire/http2/index.ts";
 import { streamLimits } from "../limits.ts";
 import type { MemberLink } from "../members/member-link.ts";
+import type { ClientSession } from "../members/member-pool.ts";
 import { localClientField } from "./caller.ts";
+import { noteRevision, readRevision } from "./header-revision.ts";
+import { methodAt } from "./methods.ts";
 
 /** Each gRPC message starts with one byte for the compression flag and four for the length. */
 export const prefixBytes = 5;
@@ -57,15 +60,16 @@ export interface StreamFailure {
 
 interface StreamOptions {
   readonly path: string;
+  readonly session: ClientSession;
   readonly metadata: readonly HeaderPair[];
   readonly memory: Reservation;
   readonly use: Omit<ConnectionUse, "cancel">;
-  /** Longer messages go to `onLarge`, unless they are small. */
+  /** Unless they are small, longer messages go to `onLarge`, and so do all while memory is short. */
   readonly wholeBytesMax: number;
   readonly receiveBytesMax?: number | undefined;
   onMessage(message: Buffer): void;
-  /** Gets the start of a large message. The rest is discarded unless this calls `passLarge`. */
-  onLarge(head: Buffer): void;
+  /** Gets the start of a large message. The rest is discarded unless this calls `passLarge` or `readLarge`. */
+  onLarge(head: Buffer, length: number): void;
   /** Called once, unless the stream is cancelled. */
   onEnd(failure: StreamFailure | undefined): void;
   onDrain?(): void;
@@ -88,6 +92,7 @@ export class MemberStream implements ResponseReceiver {
   readonly #release: () => void;
   readonly #startMs: MonotonicMs;
   readonly #holding: Holding;
+  readonly #hasRevision: boolean;
   #window: WindowTuner | undefined;
   #chunks = new Queue<Buffer>();
   /** The position in the first chunk, and the bytes from there on. */
@@ -107,6 +112,7 @@ export class MemberStream implements ResponseReceiver {
     this.#options = options;
     this.#startMs = deps.clock.monotonicMs();
     this.#holding = new Holding(options.memory);
+    this.#hasRevision = methodAt(options.path).hasRevision;
     const headers = link.pseudoHeaders("POST", options.path);
     headers.push(["content-type", "application/grpc"], ["te", "trailers"], ...options.metadata);
     // The endpoint may be a reverse proxy, which gives its host user to calls without this field.
@@ -172,6 +178,23 @@ export class MemberStream implements ResponseReceiver {
           this.#read();
         }),
     });
+  }
+
+  /** Waits for memory, and then delivers the current large message as a whole. */
+  readLarge(head: Buffer): void {
+    const length = head.length + (this.#reading as Reading & { kind: "discarding" }).leftBytes;
+    const bytes = this.#countBytes(length);
+    this.#reading = { kind: "memory" };
+    this.#options.memory.grow(bytes).then(
+      () => {
+        this.#reservedBytes = bytes;
+        if (this.#isOver) return this.#unreserve();
+        const message = Buffer.allocUnsafe(length);
+        this.#reading = { kind: "whole", message, filled: head.copy(message) };
+        this.#read();
+      },
+      () => this.#end({ ...etcdErrors.RequestTooManyRequests, kind: "no memory" }),
+    );
   }
 
   cancel(): void {
@@ -250,7 +273,9 @@ export class MemberStream implements ResponseReceiver {
       this.#deliver(this.#takeExactly(reading.length));
     } else if (reading.kind === "head" && this.#queuedBytes >= headBytes) {
       this.#reading = { kind: "discarding", leftBytes: reading.length - headBytes };
-      this.#options.onLarge(this.#takeExactly(headBytes));
+      const head = this.#takeExactly(headBytes);
+      this.#noteRevision(head);
+      this.#options.onLarge(head, reading.length);
     } else if (reading.kind === "whole" && this.#queuedBytes > 0) {
       reading.filled += this.#take(reading.message.length - reading.filled)!.copy(reading.message, reading.filled);
       if (reading.filled === reading.message.length) this.#deliver(reading.message);
@@ -262,30 +287,20 @@ export class MemberStream implements ResponseReceiver {
   }
 
   #begin(length: number): void {
-    const { wholeBytesMax, receiveBytesMax = Number.POSITIVE_INFINITY } = this.#options;
+    const { memory, wholeBytesMax, receiveBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     if (length > receiveBytesMax) {
       const message = `grpc: received message larger than max (${length} vs. ${receiveBytesMax})`;
       this.#end({ kind: "status", code: StatusCode.resourceExhausted, message });
     } else if (length <= streamLimits.smallResponseBytes) this.#reading = { kind: "small", length };
-    else if (length > wholeBytesMax) this.#reading = { kind: "head", length };
-    else this.#readWhole(length);
+    else if (length <= wholeBytesMax && !memory.isShort && memory.tryGrow(this.#countBytes(length))) {
+      this.#reservedBytes = this.#countBytes(length);
+      this.#reading = { kind: "whole", message: Buffer.allocUnsafe(length), filled: 0 };
+    } else this.#reading = { kind: "head", length };
   }
 
-  #readWhole(length: number): void {
-    this.#reserve(length).catch(() => this.#end({ ...etcdErrors.RequestTooManyRequests, kind: "no memory" }));
-  }
-
-  async #reserve(length: number): Promise<void> {
-    const { memory, use } = this.#options;
-    // The response to a call is buffered only to be decoded and encoded again.
-    const bytes = use.kind === "call" ? 3 * length : length;
-    this.#reading = { kind: "memory" };
-    if (!memory.tryGrow(bytes)) await memory.grow(bytes);
-    this.#reservedBytes = bytes;
-    if (this.#isOver) return this.#unreserve();
-    const message = Buffer.allocUnsafe(length);
-    this.#reading = { kind: "whole", message, filled: 0 };
-    this.#read();
+  /** The response to a call is buffered only to be decoded and encoded again. */
+  #countBytes(length: number): number {
+    return this.#options.use.kind === "call" ? 3 * length : length;
   }
 
   #unreserve(): void {
@@ -296,7 +311,12 @@ export class MemberStream implements ResponseReceiver {
   #deliver(message: Buffer): void {
     this.#reading = { kind: "prefix" };
     this.#unreserve();
+    this.#noteRevision(message);
     this.#options.onMessage(message);
+  }
+
+  #noteRevision(message: Buffer): void {
+    if (this.#hasRevision) noteRevision(readRevision(message), this.#options.session, this.link.member);
   }
 
   #takeExactly(length: number): Buffer {

@@ -10,6 +10,7 @@ export interface MemberReport {
   /** Log indexes. */
   readonly committed: number;
   readonly applied: number;
+  readonly revision?: number;
   /** For these, see `ClusterReport`. */
   readonly isStalled?: boolean;
   readonly isAuthEnabled?: boolean;

@@ -64,12 +64,29 @@ export class MemberDialer {
    */
   link(lane: Lane): MemberLink | undefined {
     for (const link of this.links) if (link.lane === lane && link.connection.hasRoom && !link.isSilent) return link;
-    const mayGrow = this.links.length > 0 && this.links.length < memberLimits.connectionsMax;
+    const mayGrow = this.links.length > 0 && this.#count(lane) < memberLimits.connectionsMax;
     if (mayGrow && this.#deps.clock.monotonicMs() >= (this.#refusesUntilMs ?? 0)) this.#dial(lane);
-    const free = this.links.filter(({ connection }) => connection.hasRoom);
+    const free = this.links.filter(({ connection }) =>
+      lane === "streams" ? connection.isHalfFree : connection.hasRoom,
+    );
     const shared = free.find(({ isSilent }) => !isSilent);
     if (!mayGrow || this.#refusesUntilMs !== undefined) return shared ?? free[0];
     return lane === "renewals" ? shared : undefined;
+  }
+
+  /** Like `link`, for a request that may stay open for ever. These leave half of their lane's streams to calls. */
+  linkForStream(lane: Lane): MemberLink | undefined {
+    const link = this.link(lane);
+    return link === undefined || link.connection.isHalfFree ? link : this.link("streams");
+  }
+
+  /** Describes the limit if all connections that a lane can get are full. */
+  formatLimit(lane: Lane): string | undefined {
+    const mayGrow = this.#count(lane) < memberLimits.connectionsMax && this.#refusesUntilMs === undefined;
+    const own = this.links.filter((link) => link.lane === lane);
+    if (mayGrow || this.links.length === 0 || own.some(({ connection }) => connection.hasRoom)) return undefined;
+    const limit = `it allows ${this.links[0]!.connection.streamsMax} on each connection (--max-concurrent-streams)`;
+    return `etcdproxy: too many streams to ${this.#url}: ${limit}, and ${this.links.length} connections are open`;
   }
 
   /** The member has responded at the URL in use, and belongs to the cluster. */
@@ -98,6 +115,10 @@ export class MemberDialer {
 
   closeAll(reason: string): void {
     for (const link of [...this.#unclosed]) link.giveUp(reason);
+  }
+
+  #count(lane: Lane): number {
+    return this.links.filter((link) => link.lane === lane).length;
   }
 
   #dial(lane: Lane): void {

@@ -19,8 +19,9 @@ import { probeProgress } from "./probe.ts";
 /**
  * Each lane has its own connections. A member serves its connections in turn, and under memory pressure it sheds load
  * from the largest first. So heavy clients are kept apart from light ones, and lease renewals from other calls.
+ * "streams" takes the watches and waiting calls that would leave too little room for calls in their own lane.
  */
-export type Lane = "common" | "renewals" | "bulk" | "bulkRenewals";
+export type Lane = "common" | "renewals" | "bulk" | "bulkRenewals" | "streams";
 
 export function chooseLane({ account }: Reservation, isRenewal = false): Lane {
   const isHeavy = account.bytes - account.idleBytes > streamLimits.lightClientBytesMax;

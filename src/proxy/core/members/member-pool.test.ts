@@ -117,7 +117,7 @@ function setUp(t: TestContext) {
       await clock.advance(50);
     }
   };
-  const session = { member: undefined };
+  const session = { member: undefined, revision: 0 };
   /** Resolves with the name of the member or the error, and the time that the call took. */
   const call = async (path: string, memory = unlimitedReservation()) => {
     const startMs = clock.monotonicMs();
@@ -353,7 +353,7 @@ for (const path of ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"]) {
         await connect();
         a.callMs = 30_000;
         const request = {
-          session: { member: undefined },
+          session: { member: undefined, revision: 0 },
           memory: unlimitedReservation(),
           metadata: [],
           message: Buffer.alloc(0),
@@ -393,7 +393,7 @@ for (const end of ["its connection closes", "the cluster is restored", "its dead
     const { a, pool, pass, connect } = setUp(t);
     a.keepsSharedCandidates = false;
     await connect();
-    const request = { session: { member: undefined }, memory: unlimitedReservation(), metadata: [] };
+    const request = { session: { member: undefined, revision: 0 }, memory: unlimitedReservation(), metadata: [] };
     const timeoutMs = end === "its deadline passes" ? 20_100 : undefined;
     const onFailure = t.mock.fn();
     a.callMs = 60_000;

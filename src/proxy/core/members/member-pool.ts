@@ -1,5 +1,12 @@
-import { backoffMs, type CallLimit, closedError } from "../../../client/policy/index.ts";
-import { type Clock, createCondition, type Finding, type Logger, type Timer } from "../../../platform/base/index.ts";
+import { backoffMs, type CallLimit, type ConnectionUse, closedError } from "../../../client/policy/index.ts";
+import {
+  type Clock,
+  createCondition,
+  type Finding,
+  type Logger,
+  type MonotonicMs,
+  type Timer,
+} from "../../../platform/base/index.ts";
 import { memberLimits } from "../limits.ts";
 import { choose } from "./classify-health.ts";
 import type { Member, MemberDeps } from "./member.ts";
@@ -11,6 +18,8 @@ import type { ProbeResult } from "./probe.ts";
 /** Which member serves a client. It stays the same while it can serve, as if the client were connected to it. */
 export interface ClientSession {
   member: MemberTracker | undefined;
+  /** The highest revision in a gRPC response to the client. Its reads and new watches must not go back from it. */
+  revision: number;
   /** It stays even if the member is impaired. */
   readonly isPinned?: boolean;
   /** See `InterruptedWatches`. */
@@ -34,9 +43,20 @@ interface PoolOptions extends MemberDeps {
   readonly usesLearners?: boolean;
 }
 
+export interface MethodNeeds {
+  readonly use: Pick<ConnectionUse, "kind">;
+  /**
+   * Whether it waits for a member that is behind its client. A read may be serializable, so it must. A watch stream is
+   * also correct without, and should open during an election.
+   */
+  readonly catchUp: "always" | "if healthy" | undefined;
+}
+
 interface LinkRequest {
   readonly session: ClientSession;
   readonly lane: Lane;
+  /** Without this, it is a short call that any member may serve. */
+  readonly method?: MethodNeeds;
   /** @default memberLimits.memberWaitMs */
   readonly waitMs?: number | undefined;
   /** Dials the unreachable members at once, and waits only for these dials. */
@@ -120,18 +140,24 @@ export class MemberPool {
   /** A session for a request that only the leader accepts. Members that withhold their status give no hint. */
   leaderSession(): ClientSession {
     const leader = this.fit.find(({ state }) => state !== undefined && state.leader === state.memberId);
-    return { member: leader, isPinned: true };
+    return { member: leader, revision: 0, isPinned: true };
   }
 
   /** A session at each healthy member in turn. */
   nextSession(): ClientSession {
     const { fit } = this;
-    return { member: fit[this.#turn++ % fit.length] };
+    return { member: fit[this.#turn++ % fit.length], revision: 0 };
   }
 
-  /** Calls `onLink` once: with a connection as soon as there is one, or without. @returns a function to cancel */
-  acquire(request: LinkRequest, onLink: (link: MemberLink | undefined) => void): () => void {
-    const { session, lane, waitMs = memberLimits.memberWaitMs, failsFast = false } = request;
+  /**
+   * Calls `onLink` once: with a connection as soon as there is one, or without. In that case, `limit` is the error
+   * message if the member's limit on streams is the cause.
+   * @returns a function to cancel
+   */
+  acquire(request: LinkRequest, onLink: (link: MemberLink | undefined, limit?: string) => void): () => void {
+    const { session, lane, method, waitMs = memberLimits.memberWaitMs, failsFast = false } = request;
+    const isStream = method?.use.kind === "stream";
+    const seen = { revision: session.revision, atMs: this.clock.monotonicMs() };
     let timer: Timer | undefined;
     const cancel = (): void => {
       timer?.cancel();
@@ -139,12 +165,13 @@ export class MemberPool {
     };
     const settle = (link: MemberLink | undefined): true => {
       cancel();
-      onLink(link);
+      onLink(link, link === undefined ? session.member?.dialer.formatLimit(isStream ? "streams" : lane) : undefined);
       return true;
     };
     const retry = (): boolean => {
       const member = this.chooseMember(session);
-      const link = member?.dialer.link(lane);
+      const dialer = member !== undefined && this.#hasCaughtUp(member, request, seen) ? member.dialer : undefined;
+      const link = isStream ? dialer?.linkForStream(lane) : dialer?.link(lane);
       const isHopeless = this.#isStopped || (failsFast && member === undefined && !this.#isConnecting);
       return (link !== undefined || isHopeless) && settle(link);
     };
@@ -200,6 +227,20 @@ export class MemberPool {
 
   get #isConnecting(): boolean {
     return this.#members.some(({ isConnecting }) => isConnecting);
+  }
+
+  /** Whether a member has the revision that the client had seen when it made its request. */
+  #hasCaughtUp(
+    member: MemberTracker,
+    { session, method }: LinkRequest,
+    seen: { readonly revision: number; readonly atMs: MonotonicMs },
+  ): boolean {
+    if (member.revision >= seen.revision || method?.catchUp === undefined) return true;
+    if (method.catchUp === "if healthy" && member.health !== "fit") return true;
+    if (!member.checkCurrent(seen.atMs)) return false;
+    // The cluster has gone back, or the member withholds its revision.
+    if (session.revision === seen.revision) session.revision = member.revision;
+    return true;
   }
 
   #destroyAll(reason: string): void {

@@ -14,7 +14,7 @@ import { classifyHealth, type Health, isClearlyBetter, type MemberReport } from 
 import type { Member, MemberDeps } from "./member.ts";
 import { MemberDialer } from "./member-dialer.ts";
 import type { MemberLink } from "./member-link.ts";
-import { type ProbeResult, probeState } from "./probe.ts";
+import { type ProbeResult, probeRevision, probeState } from "./probe.ts";
 import { readReports } from "./reports.ts";
 
 /** What a member needs to know about the others. */
@@ -43,6 +43,7 @@ export class MemberTracker implements Member {
   roundTripMs: number = Number.POSITIVE_INFINITY;
   /** From its last report, also while it cannot be reached. */
   keepsSharedCandidates = false;
+  revision = 0;
   readonly #deps: MemberDeps;
   readonly #pool: TrackerPool;
   #probed: ProbeResult | undefined;
@@ -58,7 +59,12 @@ export class MemberTracker implements Member {
   #pollTimer: Timer | undefined;
   #review: Timer | undefined;
   #changedMs: MonotonicMs = 0;
+  /** Since when another member has looked clearly better, and since when one of those is known to be current. */
+  #outrankedMs: MonotonicMs | undefined;
   #worseSinceMs: MonotonicMs | undefined;
+  /** When the last successful linearizable read was sent. */
+  #currentMs: MonotonicMs = Number.NEGATIVE_INFINITY;
+  #isCatchingUp = false;
 
   constructor(urls: readonly string[], deps: MemberDeps, pool: TrackerPool) {
     this.urls = urls;
@@ -66,12 +72,13 @@ export class MemberTracker implements Member {
     this.#deps = deps;
     this.#pool = pool;
     this.dialer = new MemberDialer(this, deps, {
-      opened: (link) => (this.dialer.links.length === 1 ? void this.#follow(link) : this.#changed()),
+      opened: (link) => (this.dialer.links.length === 1 ? this.#onConnected(link) : this.#changed()),
       failed: (url, reason) => this.#onDisconnected(url, reason),
       dead: (reason) => this.failed(reason),
       findHealthy: async (limit) => {
         const link = await pool.findHealthy(limit);
-        this.#isStalled = link.member !== this;
+        // A member that reports its failure was not probed, and will also report the end of it.
+        this.#isStalled = link.member !== this && !this.reportsFailure;
         this.#changed();
         return link;
       },
@@ -150,10 +157,27 @@ export class MemberTracker implements Member {
     return link;
   }
 
-  /** Call this whenever the state of any member has changed. */
-  compareWith(members: readonly Member[]): void {
-    const isWorse = members.some((other) => isClearlyBetter(other, this));
-    this.#worseSinceMs = isWorse ? (this.#worseSinceMs ?? this.#deps.clock.monotonicMs()) : undefined;
+  /** Whether it has served a linearizable read since this time. If not, one begins, and the pool hears of a success. */
+  checkCurrent(sinceMs: MonotonicMs): boolean {
+    if (this.#currentMs >= sinceMs) return true;
+    if (!this.#isCatchingUp && !this.reportsFailure) void this.#catchUp();
+    return false;
+  }
+
+  /**
+   * Call this whenever the state of any member has changed. A report is no proof that another member is better, because
+   * one that has not noticed an election still reports its old leader.
+   */
+  compareWith(members: readonly MemberTracker[]): void {
+    const better = members.filter((other) => isClearlyBetter(other, this));
+    if (better.length === 0) {
+      this.#outrankedMs = this.#worseSinceMs = undefined;
+      return;
+    }
+    const nowMs = this.#deps.clock.monotonicMs();
+    const sinceMs = this.#outrankedMs ?? nowMs;
+    this.#outrankedMs = sinceMs;
+    if (this.health === "unfit" || better.some((other) => other.checkCurrent(sinceMs))) this.#worseSinceMs ??= nowMs;
   }
 
   markLearner(): void {
@@ -183,6 +207,26 @@ export class MemberTracker implements Member {
     this.movables.clear();
     this.stop();
     this.failed(reason);
+  }
+
+  async #catchUp(): Promise<void> {
+    const link = this.dialer.link("common");
+    if (link === undefined) return;
+    const sentMs = this.#deps.clock.monotonicMs();
+    this.#isCatchingUp = true;
+    const revision = await probeRevision(link);
+    this.#isCatchingUp = false;
+    if (revision === undefined) return;
+    this.#currentMs = sentMs;
+    this.revision = Math.max(this.revision, revision);
+    this.#pool.changed();
+  }
+
+  /** The member may have restarted with older data. */
+  #onConnected(link: MemberLink): void {
+    this.revision = 0;
+    this.#currentMs = Number.NEGATIVE_INFINITY;
+    void this.#follow(link);
   }
 
   #onDisconnected(address: string, reason: string): void {
@@ -253,6 +297,7 @@ export class MemberTracker implements Member {
     }
     const isCompacted = this.#probed !== undefined && result.state?.compactRevision !== this.state?.compactRevision;
     this.#probed = result;
+    this.revision = Math.max(this.revision, result.state?.revision ?? 0);
     this.keepsSharedCandidates = result.kind === "report" && result.state.keepsSharedCandidates === true;
     if (isCompacted && this.movables.size > 0) this.#pool.compacted();
     this.#failure = "";

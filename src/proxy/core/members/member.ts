@@ -30,8 +30,10 @@ export interface Member {
   readonly health: Health;
   /** See `rateImpairment`. An impaired member is used only while no other is better. */
   readonly impairment: number;
-  /** For how long another member has been clearly better without a break; 0 if none is. */
+  /** For how long another member has been clearly better and known to be current; 0 if none is. */
   readonly worseMs: number;
+  /** It is known to have applied this revision. */
+  revision: number;
   readonly canPush: boolean;
   /** It reports itself that it has no leader or makes no progress. */
   readonly reportsFailure: boolean;

@@ -9,6 +9,7 @@ import type { MemberReport } from "./classify-health.ts";
 import { fetchReport, type ProbedLink } from "./reports.ts";
 
 const { Status } = services["etcdserverpb.Maintenance"];
+const { Range } = services["etcdserverpb.KV"];
 const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** The error for a forwarding loop. The Status probe matches this text. */
@@ -30,10 +31,11 @@ export async function probeState(link: ProbedLink): Promise<ProbeResult | "loop"
   if (report === "unsupported") withoutReports.add(link);
   try {
     const response = await probeCall(link, Status, etcdserverpb.StatusRequest.create());
-    const { clusterId = 0n, memberId = 0n } = response.header ?? {};
+    const { clusterId = 0n, memberId = 0n, revision = 0 } = response.header ?? {};
     const { leader, isLearner, raftIndex: committed, raftAppliedIndex: applied, version } = response;
     const alarms = response.errors.flatMap((text) => /alarm:\s*(\w+)/.exec(text)?.[1] ?? []);
-    return { kind: "status", version, state: { clusterId, memberId, leader, isLearner, committed, applied, alarms } };
+    const state = { clusterId, memberId, leader, isLearner, committed, applied, revision, alarms };
+    return { kind: "status", version, state };
   } catch (error) {
     if (!(error instanceof ClientError)) return "silent";
     if (error.message === loopText) return "loop";
@@ -48,6 +50,23 @@ export async function probeProgress(link: ProbedLink): Promise<void> {
   if (!link.member.canPush) {
     await probeCall(link, MemberList, etcdserverpb.MemberListRequest.create({ linearizable: true }));
   } else if (typeof (await fetchReport(link, "?linearizable")) === "string") throw new Error("no linearizable read");
+}
+
+/**
+ * Makes a linearizable read, after which the member has every revision that was acknowledged before. `probeProgress`
+ * does not show that at etcd 3.4, whose member list is never linearizable.
+ * @returns the member's revision, 0 if it withholds that, or undefined if the read has failed
+ */
+export async function probeRevision(link: ProbedLink): Promise<number | undefined> {
+  if (link.member.canPush) {
+    const report = await fetchReport(link, "?linearizable");
+    return typeof report === "string" ? undefined : report.revision;
+  }
+  return probeCall(link, Range, etcdserverpb.RangeRequest.create({ key: Buffer.of(0), countOnly: true })).then(
+    ({ header }) => header?.revision ?? 0,
+    // Upstream checks the user only after it has caught up.
+    (error: unknown) => (error instanceof ClientError && !error.isTransient ? 0 : undefined),
+  );
 }
 
 /**

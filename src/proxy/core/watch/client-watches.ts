@@ -13,8 +13,8 @@ import type { Caller } from "../calls/caller.ts";
 import { encoded, lostText } from "../calls/member-stream.ts";
 import { streamLimits } from "../limits.ts";
 import type { History } from "../members/member-pool.ts";
-import { probeProgress } from "../members/probe.ts";
 import { ClientOutput } from "./client-output.ts";
+import { Handover } from "./handover.ts";
 import { InterruptedWatches } from "./interrupted-watches.ts";
 import { type FeedDeps, type MovableClient, WatchFeed } from "./watch-feed.ts";
 import { type Events, encodeResponse, noWatchId } from "./watch-messages.ts";
@@ -50,10 +50,12 @@ class ClientWatches implements MovableClient {
   #state: "open" | "inside response" | "closed" = "open";
   #input: "reading" | "paused" | "awaiting memory" = "reading";
   /** While this is set, new watchers are not sent to the member. */
-  #wait: { readonly kind: "leaving" | "catching up" } | undefined;
+  #handover: Handover | undefined;
   #nextId = 0n;
   /** The highest revision that the client knows. It resumes at the last progress, so that must not be lower. */
   #revision = 0;
+  /** What the client had seen in any response when it last requested progress. */
+  #requestRevision = 0;
   /** The client's progress requests without a response. */
   #progressCount = 0;
   #progressTimer: Timer | undefined;
@@ -82,7 +84,7 @@ class ClientWatches implements MovableClient {
   }
 
   get isChanging(): boolean {
-    return this.#pending.length > 0 || this.#canceling.size > 0;
+    return this.#pending.length > 0 || this.#canceling.size > 0 || this.isInsideResponse;
   }
 
   listWatchers(): Watcher[] {
@@ -92,7 +94,6 @@ class ClientWatches implements MovableClient {
   onConnected(): void {
     const { history } = this.#deps.pool;
     this.finishCancels();
-    if (this.#wait?.kind === "catching up") this.#endWait();
     if (history === this.#history) return;
     this.#history = history;
     this.#beginHistory(history.revision);
@@ -111,7 +112,7 @@ class ClientWatches implements MovableClient {
 
   onMoved(feed: WatchFeed): void {
     this.#feed = feed;
-    this.#wait = undefined;
+    this.#cancelHandover();
     this.#onOutputChange();
     this.#requestProgress();
   }
@@ -128,10 +129,11 @@ class ClientWatches implements MovableClient {
       this.#respond(response.canceled ? response : { ...response, watchId: noWatchId, canceled: true, cancelReason });
     } else {
       while (watcher.id === 0n && this.#watchers.has(this.#nextId)) this.#nextId++;
-      this.#revision = Math.max(this.#revision, this.#feed.header.revision);
-      watcher.confirm(watcher.id === 0n ? this.#nextId++ : watcher.id, this.#revision);
+      const revision = Math.max(this.#feed.header.revision, this.#findFloor(watcher.requestRevision));
+      this.#revision = Math.max(this.#revision, revision);
+      watcher.confirm(watcher.id === 0n ? this.#nextId++ : watcher.id, { revision, known: this.#revision });
       this.#watchers.set(watcher.id, watcher);
-      this.#respond({ ...response, watchId: watcher.id });
+      this.#respond({ ...response, header: { ...this.#feed.header, revision }, watchId: watcher.id });
       if (watcher.startRevision > 0n && this.#interrupted.takeIsStale())
         this.#cancelAsCompacted(watcher, this.#feed.header.revision);
     }
@@ -140,7 +142,7 @@ class ClientWatches implements MovableClient {
 
   /** A shared feed does not wait for one client. One that falls too far behind gets the events from a new feed. */
   onEvents(watcher: Watcher, events: Events): void {
-    if (this.#feed.clients.size > 1 && !this.#canQueue(events.after.length)) this.#replaceFeed("slow client");
+    if (this.#feed.clients.size > 1 && !this.#canQueue(events.after.length)) this.#replayAlone();
     else {
       this.#output.send([events.before, watcher.idField!, events.after]);
       this.onSent(watcher, events);
@@ -198,8 +200,9 @@ class ClientWatches implements MovableClient {
   // The client's requests
 
   #onRequest(request: Request): void {
-    const { memory } = this.#call;
-    const watcher = request.createRequest && new Watcher(this, request.createRequest);
+    const [{ memory }, { session }] = [this.#call, this.#caller];
+    const watcher = request.createRequest && new Watcher(this, request.createRequest, session.revision);
+    if (request.progressRequest !== undefined) this.#requestRevision = session.revision;
     if (watcher === undefined || memory.tryGrow(watcher.bytes)) this.#enqueue(watcher ?? request);
     else {
       this.#input = "awaiting memory";
@@ -218,7 +221,7 @@ class ClientWatches implements MovableClient {
   #enqueue(request: Watcher | Request): void {
     if (this.#state === "closed") return;
     this.#pending.push(request);
-    if (request instanceof Watcher && this.#wait === undefined) this.#create([request]);
+    if (request instanceof Watcher && this.#handover === undefined) this.#create(request);
     this.#servePending();
   }
 
@@ -240,8 +243,7 @@ class ClientWatches implements MovableClient {
     const { watch } = watcher;
     const finish = (): void => this.#betweenResponses(() => this.#finishCancel(watcher));
     this.#canceling.add(watcher);
-    if (watch !== undefined && this.#feed.clients.size > 1) this.#leave();
-    else if (watch === undefined || watch.position.state === "requested") finish();
+    if (watch === undefined || watch.position.state === "requested") finish();
     else if (!this.#feed.requestCancel(watcher)) this.#feed.progress.request(finish);
   }
 
@@ -271,27 +273,38 @@ class ClientWatches implements MovableClient {
     this.#feed.release(watcher);
   }
 
-  #requestProgress(): void {
-    const [feed, count] = [this.#feed, this.#progressCount];
+  /** @param count - The requests to respond to. A repetition keeps it, as the first response may only be late. */
+  #requestProgress(count = this.#progressCount): void {
+    const feed = this.#feed;
+    const repeat = (): void => this.#requestProgress(count);
     this.#progressTimer?.cancel();
     if (count === 0) return;
     feed.progress.request((header) => {
       if (feed !== this.#feed || this.#state === "closed") return;
-      if (header !== undefined) this.checkCluster(header);
-      if (header !== undefined && (this.#output.isFull || !this.#mayReport(header.revision, this.#listRunning()))) {
-        this.#progressTimer = this.#deps.pool.clock.after(streamLimits.progressRetryMs, () => this.#requestProgress());
+      if (header === undefined) return repeat();
+      this.checkCluster(header);
+      if (!this.#mayAnswer(header.revision)) {
+        this.#progressTimer = this.#deps.pool.clock.after(streamLimits.progressRetryMs, repeat);
         return;
       }
-      for (
-        let left = header === undefined ? 0 : Math.min(count, this.#progressCount);
-        left > 0;
-        left--, this.#progressCount--
-      ) {
-        this.#revision = header!.revision;
+      this.#revision = header.revision;
+      for (let left = Math.min(count, this.#progressCount); left > 0; left--, this.#progressCount--)
         this.#respond({ header, watchId: noWatchId });
-      }
       this.#requestProgress();
     });
+  }
+
+  #mayAnswer(revision: number): boolean {
+    const isCurrent = revision >= this.#findFloor(this.#requestRevision);
+    return isCurrent && !this.#output.isFull && this.#mayReport(revision, this.#listRunning());
+  }
+
+  /**
+   * A response must not be older than what the client had seen at its request, although its calls may go to another
+   * member than its watches. The session's revision is lower than that only if the cluster has gone back.
+   */
+  #findFloor(requestRevision: number): number {
+    return Math.min(requestRevision, this.#caller.session.revision);
   }
 
   /** The watch at the member may have an earlier start than a watcher, which the member would have waited for. */
@@ -357,46 +370,26 @@ class ClientWatches implements MovableClient {
   // New watchers, and leaving a shared feed
 
   /**
-   * A watch without a start revision must begin after its client's writes. Those go to another member if this one was
-   * unhealthy too briefly for the stream to move. Then a linearizable read makes this one catch up first.
+   * A client with a new watch leaves a shared feed, because the others would wait for its replay and its large events.
+   * If it cannot, as with an expired token, it creates the watch there, and the member decides as on its own stream.
    */
-  #create(added: readonly Watcher[]): void {
-    const { clients, link } = this.#feed;
-    const isElsewhere = link !== undefined && link.member !== this.#caller.session.member;
-    if (added.length === 0) return;
-    if (clients.size > 1) this.#leave();
-    else if (isElsewhere && added.some(({ startRevision }) => startRevision === 0n)) {
-      const wait = { kind: "catching up" } as const;
-      const proceed = (): void => {
-        if (this.#wait !== wait || this.#state === "closed") return;
-        for (const watcher of added) this.#feed.create([watcher]);
-        this.#endWait();
-      };
-      this.#deps.pool.logger.debug("a new watch waits for its member to catch up");
-      this.#wait = wait;
-      probeProgress(link).then(proceed, proceed);
-    } else for (const watcher of added) this.#feed.create([watcher]);
+  #create(watcher: Watcher): void {
+    const from = this.#feed;
+    const onFailed = (): void => {
+      this.#handover = undefined;
+      for (const one of this.#listUnconfirmed()) if (one.watch === undefined) from.create([one]);
+    };
+    if (from.clients.size === 1 || from.link?.member.hasOrderedProgress === false) from.create([watcher]);
+    else this.#handover = new Handover(this, { pool: this.#deps.pool, from, to: this.#openFeed(), onFailed });
   }
 
-  /**
-   * The clients of a shared feed all have the same watches, so one that changes them leaves. It asks for progress
-   * first, because the old positions of quiet watchers may have been compacted.
-   */
-  #leave(): void {
-    if (this.#wait !== undefined) return;
-    const wait = { kind: "leaving" } as const;
-    this.#wait = wait;
-    this.#feed.progress.request(() => {
-      if (this.#wait !== wait || this.#state === "closed") return;
-      if (this.#feed.clients.size > 1) return this.#replaceFeed("changed watches");
-      this.finishCancels();
-      this.#endWait();
-    });
+  #cancelHandover(): void {
+    this.#handover?.cancel();
+    this.#handover = undefined;
   }
 
-  #endWait(): void {
-    this.#wait = undefined;
-    this.#create(this.#listUnconfirmed().filter(({ watch }) => watch === undefined));
+  #openFeed(): WatchFeed {
+    return new WatchFeed(this.#deps, { caller: this.#caller, memory: this.#call.memory, isReplacement: true });
   }
 
   #canQueue(bytes: number): boolean {
@@ -405,10 +398,11 @@ class ClientWatches implements MovableClient {
     return queuedBytes <= this.#feed.sharing!.backlogBytesMax;
   }
 
-  #replaceFeed(reason: string): void {
-    this.#deps.pool.logger.debug("moved a watch stream", { reason });
+  /** The watches start again at their positions, as those of a slow client do within a member. */
+  #replayAlone(): void {
+    this.#deps.pool.logger.debug("moved a watch stream", { reason: "slow client" });
     this.finishCancels();
-    const feed = new WatchFeed(this.#deps, { caller: this.#caller, memory: this.#call.memory, isReplacement: true });
+    const feed = this.#openFeed();
     feed.add(this, this.#feed);
     this.onMoved(feed);
   }
@@ -416,6 +410,7 @@ class ClientWatches implements MovableClient {
   #close(): void {
     this.#state = "closed";
     this.#progressTimer?.cancel();
+    this.#cancelHandover();
     this.#feed.remove(this);
   }
 }

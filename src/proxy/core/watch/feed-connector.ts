@@ -1,11 +1,15 @@
 import { backoffMs } from "../../../client/policy/index.ts";
 import { etcdErrors, type MonotonicMs, type Reservation } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
+import { services } from "../../../wire/protobuf/index.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { StreamFailure } from "../calls/member-stream.ts";
+import { methodAt } from "../calls/methods.ts";
 import { memberLimits } from "../limits.ts";
 import { chooseLane, type MemberLink } from "../members/member-link.ts";
 import type { MemberPool } from "../members/member-pool.ts";
+
+const watchMethod = methodAt(services["etcdserverpb.Watch"].Watch.path);
 
 export interface ConnectorDeps {
   readonly pool: MemberPool;
@@ -76,10 +80,11 @@ export class FeedConnector {
     const { caller, memory } = this.#feed;
     const metadata = [...caller.metadata, ...((await authorize?.()) ?? [])];
     if (this.#isStopped) return;
-    this.#cancel = pool.acquire({ session: caller.session, lane: chooseLane(memory) }, (link) => {
+    const request = { session: caller.session, lane: chooseLane(memory), method: watchMethod };
+    this.#cancel = pool.acquire(request, (link, limit) => {
       if (link !== undefined) this.#feed.begin(link, metadata);
-      else if (outlastsOutages && !pool.isStopped) this.connect();
-      else this.#feed.fail(new StatusError(StatusCode.unavailable, pool.formatNoMemberError()));
+      else if (outlastsOutages && limit === undefined && !pool.isStopped) this.connect();
+      else this.#feed.fail(new StatusError(StatusCode.unavailable, limit ?? pool.formatNoMemberError()));
     });
   }
 }

@@ -103,14 +103,17 @@ export class WatchFeed {
 
   // For clients
 
-  /** Watchers that have had one watch on another feed get one here too. */
-  add(client: MovableClient, from?: WatchFeed): void {
+  /** Watchers that have had one watch on another feed get one here too: a new one, or that of their placeholder. */
+  add(client: MovableClient, from?: WatchFeed, placeholders?: ReadonlyMap<Watcher, Watcher>): void {
     const groups = Map.groupBy(client.listWatchers(), (watcher) => watcher.watch ?? watcher);
     from?.remove(client);
     // As after a failover, the header shows that the client's stream is open, even if it has no watch.
-    this.header = from?.header ?? this.header;
+    if (from !== undefined && this.header.revision === 0) this.header = from.header;
     this.clients.add(client);
-    for (const watchers of groups.values()) this.create(watchers);
+    for (const watchers of groups.values()) {
+      if (placeholders?.has(watchers[0]!) !== true) this.create(watchers);
+      else for (const watcher of watchers) this.#assign(watcher, placeholders.get(watcher)!.watch);
+    }
   }
 
   remove(client: MovableClient): void {
@@ -180,6 +183,7 @@ export class WatchFeed {
     for (const client of this.clients) client.onConnected();
     if (this.#isClosed) return;
     this.#member = new MemberWatches<FeedWatch>(link, {
+      session: this.caller.session,
       metadata,
       memory: this.memory,
       layer: this.#deps.layer,
@@ -245,11 +249,19 @@ export class WatchFeed {
     this.sharing?.onAdvanced(watch, events.count);
   }
 
-  /** The message passes unread at the client's pace. With a layer there are none, so the watch is not shared. */
-  #onLarge(watch: FeedWatch, { head, pass }: LargeResponse): void {
+  /**
+   * The message passes unread at the client's pace, and so needs no memory. A waiting stream would hold its window, and
+   * many of them could fill the budget. Only a feed that nobody shares gets messages that are too large to read.
+   */
+  #onLarge(watch: FeedWatch, { head, pass, read }: LargeResponse): void {
     const [watcher] = [...watch.watchers] as [Watcher];
     const { client, clientRevision, idField } = watcher;
-    if (watch.position.nextRevision < clientRevision && !client.isInsideResponse) {
+    const mayRepeat = watch.position.nextRevision < clientRevision;
+    if (read !== undefined && (mayRepeat || watch.watchers.size > 1 || this.clients.size > 1)) {
+      read();
+      return;
+    }
+    if (mayRepeat && !client.isInsideResponse) {
       // It may begin with the repeated revision, which cannot be cut out of it. The header shows if it has no other.
       client.finishCancels();
       if (readHeadRevision(head) < clientRevision) {
@@ -311,10 +323,9 @@ export class WatchFeed {
       code === StatusCode.cancelled ||
       message === etcdErrors.NotSupportedForLearner.message;
     this.#endStream();
-    if (!isTransient || this.clients.values().some(({ isInsideResponse }) => isInsideResponse)) {
-      this.fail(new StatusError(isTransient || kind === "no memory" ? StatusCode.unavailable : code, message));
-      return;
-    }
+    const error = new StatusError(isTransient || kind === "no memory" ? StatusCode.unavailable : code, message);
+    for (const client of this.clients) if (!isTransient || client.isInsideResponse) client.fail(error);
+    if (this.#isClosed) return;
     for (const watch of [...this.#watches]) this.#replace(watch);
     const isEstablished = this.header.revision > 0 || this.#watches.values().some(({ isResumed }) => isResumed);
     this.#connector.reconnect(failure, link, isEstablished);

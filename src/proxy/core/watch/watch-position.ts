@@ -34,12 +34,14 @@ export class WatchPosition {
 
   /**
    * Whether this watch will deliver everything that an identical one at `other` has yet to deliver. That includes
-   * progress, which a member withholds until it has reached the start of a watch.
+   * progress, which a member withholds until it has reached the start of a watch. It must not be behind the other,
+   * because it might lag at the member, where a compaction would end it.
    */
   covers(other: WatchPosition): boolean {
     const isStarted = this.startRevision < other.#nextRevision || this.startRevision <= other.startRevision;
     const areCurrent = this.state === "current" && other.state === "current";
-    return areCurrent && isStarted && other.#nextRevision >= this.#undeliveredRevision;
+    const isAbreast = this.#nextRevision >= other.#nextRevision;
+    return areCurrent && isStarted && isAbreast && other.#nextRevision >= this.#undeliveredRevision;
   }
 
   confirm(revision: number): void {

@@ -56,6 +56,8 @@ export class Watcher {
   /** The encoded request without ID and start revision, one character per byte. Equal keys get the same events. */
   readonly key: string;
   readonly startRevision: bigint;
+  /** The highest revision that its client had seen in any response when it requested the watcher. */
+  readonly requestRevision: number;
   readonly allowsFragments: boolean;
   /** A compacted watcher keeps its ID until the client cancels it, as at a member. */
   state: "creating" | "active" | "compacted" | "ended" = "creating";
@@ -69,7 +71,8 @@ export class Watcher {
   /** Its position when it left its last watch. */
   #leftRevision = 0;
 
-  constructor(client: FeedClient, request: CreateRequest) {
+  constructor(client: FeedClient, request: CreateRequest, requestRevision = 0) {
+    this.requestRevision = requestRevision;
     this.client = client;
     this.id = request.watchId;
     this.startRevision = request.startRevision;
@@ -110,13 +113,17 @@ export class Watcher {
     return this.#isAtStart ? this.startRevision : BigInt(this.nextRevision - (isExact ? 0 : 1));
   }
 
-  confirm(id: bigint, revision: number): void {
+  /**
+   * @param at.revision - Without a start, the watcher begins after this, even if its member has not reached it.
+   * @param at.known - The highest revision that its client knows.
+   */
+  confirm(id: bigint, { revision, known }: { readonly revision: number; readonly known: number }): void {
     assert(this.state === "creating", "a watcher is confirmed once");
     this.state = "active";
     this.id = id;
     this.idField = encodeResponse({ watchId: id });
-    this.#knownRevision = revision;
-    this.#clientRevision = this.#watch!.position.nextRevision;
+    this.#knownRevision = known;
+    this.#clientRevision = Math.max(this.#watch!.position.nextRevision, this.startRevision === 0n ? revision + 1 : 0);
   }
 
   /** Records that the client has been sent everything up to this revision. */

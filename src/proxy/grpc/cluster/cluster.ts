@@ -37,7 +37,6 @@ import {
   streamLimits,
 } from "../../core/index.ts";
 import { proxyLimits } from "../limits.ts";
-import { LatestHeader, readRevision } from "./latest-header.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
@@ -65,12 +64,11 @@ export interface ForwardOptions extends Pick<CallOptions, "metadata" | "timeoutM
 /** The cluster behind the proxy. Clients never inherit the permissions of the user in the options. */
 export class Cluster {
   readonly pool: MemberPool;
-  readonly latest = new LatestHeader();
   readonly #options: ClientOptions;
   readonly #deps: ClusterDeps;
   readonly #tokens: TokenSource;
   /** The calls of all clients use one member, because they share the cache. */
-  readonly #session: ClientSession = { member: undefined };
+  readonly #session: ClientSession = { member: undefined, revision: 0 };
   #settings: ClientSettings;
 
   /** @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
@@ -111,6 +109,11 @@ export class Cluster {
 
   get endpoints(): readonly string[] {
     return this.#settings.endpoints.map(({ text }) => text);
+  }
+
+  /** The highest revision in a response to any client. */
+  get revision(): number {
+    return this.#session.revision;
   }
 
   /** The TLS material for member connections. If it is undefined, TLS is used only where an endpoint requires it. */
@@ -175,9 +178,7 @@ export class Cluster {
   ): Promise<Buffer | LargeMessage> {
     const request = { ...this.toRequest(path, message, options), wholeBytesMax: options.wholeBytesMax };
     if (!request.memory.tryGrow(streamLimits.callBytes)) await request.memory.grow(streamLimits.callBytes);
-    const response = await callMember(this.pool, request);
-    if (Buffer.isBuffer(response)) this.latest.noteRevision(readRevision(response));
-    return response;
+    return callMember(this.pool, request);
   }
 
   /** Makes a call on the proxy's own behalf, without a user. @throws {StatusError} */

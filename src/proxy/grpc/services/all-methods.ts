@@ -36,7 +36,6 @@ interface ServiceDeps {
   readonly namespace: Namespace;
   readonly clock: Clock;
   readonly metrics: Metrics;
-  readonly isOrdered: boolean;
   readonly budget: MemoryBudget;
   /** This is set only with --experimental-leasing-prefix. */
   readonly leasing: { readonly prefix: string; readonly owned: OwnedKeys } | undefined;
@@ -60,14 +59,7 @@ export function allMethods(deps: ServiceDeps): ServerMethod[] {
     ...deps,
     metrics: { hit: () => hits.inc(), missed: () => misses.inc(), holds: (entries) => held.set(entries) },
   });
-  const layer = watchLayer({
-    namespace,
-    revisionBytesMax: budget.fullBytes * proxyLimits.revisionShare,
-    onEvents({ header, events }) {
-      cluster.latest.noteHeader(header);
-      keyValue.onEvents(events);
-    },
-  });
+  const layer = watchLayer({ namespace, revisionBytesMax: budget.fullBytes * proxyLimits.revisionShare });
   const renewals = keepAliveMethod({ pool, identify, intervalMs: proxyLimits.renewalIntervalMs });
   const share = shareWatches({
     pool,

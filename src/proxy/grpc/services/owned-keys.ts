@@ -37,8 +37,8 @@ const ownedMs = proxyLimits.ownerTtlSeconds * 500;
 const renewalMs = proxyLimits.ownerTtlSeconds * 250;
 
 interface OwnedKey {
-  /** The create revision of the ownership key. */
-  readonly revision: number;
+  /** That of the acquisition. Its revision is the create revision of the ownership key. */
+  readonly header: etcdserverpb.ResponseHeader;
   /** The cached read result; undefined if it is too large to cache. */
   readonly kvs: readonly KeyValue[] | undefined;
 }
@@ -127,7 +127,7 @@ export class OwnedKeys {
     if (owned !== undefined) {
       if (owned.kvs === undefined) return undefined;
       this.#deps.onHit();
-      return encodeRangeResponse(cluster.latest.header, owned.kvs);
+      return encodeRangeResponse({ ...owned.header, revision: cluster.revision }, owned.kvs);
     }
     const isRejected = request.serializable || this.#acquiring.has(id) || this.#wasFreed(id);
     return isRejected ? undefined : this.#acquire(request.key, session, call);
@@ -141,7 +141,7 @@ export class OwnedKeys {
     await Promise.all(
       ids.map((id) => {
         const owned = this.#keys.get(id);
-        return owned && this.#free(id, owned.revision);
+        return owned && this.#free(id, owned.header.revision);
       }),
     );
   }
@@ -154,10 +154,9 @@ export class OwnedKeys {
       const request = Txn.request.encode(this.#acquireRequest(key, session));
       const response = await cluster.forward(Txn.path, request, cluster.optionsFor(call));
       const { header, responses, succeeded } = Txn.response.decode(response);
-      cluster.latest.noteHeader(header);
       const [read = [], owner = []] = responses.map(({ responseRange }) => responseRange?.kvs);
       const kvs = read.map((kv) => ({ ...kv, key }));
-      if (succeeded) this.#own(id, { revision: header!.revision, kvs }, session);
+      if (succeeded) this.#own(id, { header: header!, kvs }, session);
       else this.#noteFreed(id);
       // An earlier attempt acquired the key, but its response was lost. Release the key, as it is not tracked here.
       if (owner[0]?.lease === session.leaseId) void this.#free(id, owner[0].createRevision);
@@ -192,16 +191,16 @@ export class OwnedKeys {
 
   #own(
     id: string,
-    { revision, kvs }: { readonly revision: number; readonly kvs: readonly KeyValue[] },
+    { header, kvs }: { readonly header: etcdserverpb.ResponseHeader; readonly kvs: readonly KeyValue[] },
     session: Session,
   ): void {
     if (this.#acquiring.get(id) === true || this.#session !== session) return;
     const isShort = (kvs[0]?.value.length ?? 0) <= proxyLimits.ownedValueBytesMax;
     const copy = (kv: KeyValue): KeyValue => ({ ...kv, key: copyUnpooled(kv.key), value: copyUnpooled(kv.value) });
-    this.#keys.set(id, { revision, kvs: isShort ? kvs.map(copy) : undefined });
+    this.#keys.set(id, { header, kvs: isShort ? kvs.map(copy) : undefined });
     if (this.#keys.size <= proxyLimits.ownedKeysMax) return;
     const [[oldest, owned] = [id, undefined]] = this.#keys;
-    if (owned !== undefined) void this.#free(oldest, owned.revision);
+    if (owned !== undefined) void this.#free(oldest, owned.header.revision);
   }
 
   /** Resolves when others may write the key. */

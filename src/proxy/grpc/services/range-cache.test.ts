@@ -4,9 +4,9 @@ import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { RangeCache } from "./range-cache.ts";
 
 test("a cached response retains only its own bytes", () => {
-  const cache = new RangeCache(new ManualClock());
+  const cache = new RangeCache(new ManualClock(), 1);
   const response = Buffer.from("response");
-  cache.add("id", { key: Buffer.from("k"), rangeEnd: Buffer.alloc(0), response, changes: 0 });
+  cache.add("id", response);
   assert.deepEqual(cache.get("id"), response);
   assert.equal(cache.get("id")!.buffer.byteLength, response.length);
 });

@@ -1,7 +1,7 @@
 // Merges identical watches: docs/internals/decisions/0044-watch-feeds.md. Merging only cancels watches at the member,
-// so it cannot fail, and costs the user no request.
+// so it cannot fail.
 import { createHash } from "node:crypto";
-import type { Reservation, Timer } from "../../../platform/base/index.ts";
+import type { MonotonicMs, Reservation, Timer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import {
   type FeedSharing,
@@ -45,6 +45,7 @@ class SharedWatches implements FeedSharing {
   #hash: string | undefined;
   /** Runs while the feed must not be shared. */
   #pause: Timer | undefined;
+  #askedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
   #isReviewDue = false;
 
   constructor(feed: WatchFeed, start: FeedStart, deps: SharingDeps & { targets: Map<string, SharedWatches> }) {
@@ -69,7 +70,7 @@ class SharedWatches implements FeedSharing {
       if (!this.#current.has(key)) this.#withdraw();
       this.#current.set(key, watch);
       if (other !== watch) this.#feed.merge(other, watch);
-    }
+    } else this.#askProgress(this.#feed);
     this.#reviewSoon();
   }
 
@@ -105,7 +106,9 @@ class SharedWatches implements FeedSharing {
     if (size !== watches.size || size === 0 || size > proxyLimits.sharedWatchesMax) return false;
     // A client that changes its watches leaves a shared feed.
     const isChanging = clients.size === 1 && clients.values().some((client) => client.isChanging);
-    return link?.member.health === "fit" && this.#pause === undefined && !isPaused && !isChanging;
+    // Without ordered progress, a client could not find the revision at which to leave.
+    const isSuitable = link?.member.health === "fit" && link.member.hasOrderedProgress;
+    return isSuitable && this.#pause === undefined && !isPaused && !isChanging;
   }
 
   #withdraw(): void {
@@ -134,10 +137,21 @@ class SharedWatches implements FeedSharing {
     if (target === undefined || !target.#isSteady || target.#tryJoin(this)) targets.set(this.#hash, this);
   }
 
+  /** Quiet watches reach a common position only by progress. A watch that stays behind causes few requests. */
+  #askProgress(feed: WatchFeed): void {
+    const nowMs = this.#deps.pool.clock.monotonicMs();
+    if (nowMs < this.#askedMs + proxyLimits.unsharedMs) return;
+    this.#askedMs = nowMs;
+    feed.progress.request(() => this.#reviewSoon());
+  }
+
   #tryJoin(target: SharedWatches): boolean {
     const isCovered = ({ key, position }: FeedWatch): boolean => target.#current.get(key)!.position.covers(position);
-    if (!target.#isSteady || !this.#current.values().every(isCovered)) return false;
-    if (this.#feed.clients.values().some((client) => client.isChanging)) return false;
+    if (!target.#isSteady || this.#feed.clients.values().some((client) => client.isChanging)) return false;
+    if (!this.#current.values().every(isCovered)) {
+      this.#askProgress(target.#feed);
+      return false;
+    }
     this.#deps.pool.logger.debug("moved a watch stream", { reason: "identical watches" });
     this.#feed.moveTo(target.#feed, target.#current);
     return true;

@@ -11,12 +11,10 @@ interface LayerDeps {
   readonly namespace: Namespace;
   /** The memory limit for the events of one revision. A watch that exceeds it fails. */
   readonly revisionBytesMax: number;
-  /** Gets the cluster's events before any client does. */
-  onEvents(response: etcdserverpb.WatchResponse): void;
 }
 
-/** Puts watches into the namespace, and decodes their events for the cache. */
-export function watchLayer({ namespace, revisionBytesMax, onEvents }: LayerDeps): WatchLayer {
+/** Puts watches into the namespace, and joins the fragments that their clients have not asked for. */
+export function watchLayer({ namespace, revisionBytesMax }: LayerDeps): WatchLayer {
   const show = (kv: mvccpb.KeyValue | undefined) => kv && { ...kv, key: namespace.shown(kv.key) };
   return (request, memory) => {
     let fragments: Fragments | undefined;
@@ -24,11 +22,10 @@ export function watchLayer({ namespace, revisionBytesMax, onEvents }: LayerDeps)
     return {
       request: { ...request, key, rangeEnd, fragment: true },
       close: () => void fragments?.clear(),
+      keeps: ({ isFragment }) => namespace.isWhole && fragments === undefined && (request.fragment || !isFragment),
       convert(message) {
         const response = WatchResponse.decode(message);
-        onEvents(response);
         if (response.fragment && !request.fragment) fragments ??= new Fragments(revisionBytesMax);
-        if (fragments === undefined && namespace.isWhole) return message;
         const joined = fragments?.add(response, memory) ?? response.events;
         if (!response.fragment) fragments = undefined;
         if (joined === "too large") return new StatusError(StatusCode.resourceExhausted, tooLargeText);

@@ -86,7 +86,7 @@ export class CallRouter implements RequestHandler {
     if (known !== undefined) return known;
     const session = path.startsWith("/etcdserverpb.Maintenance/")
       ? this.#options.pool.nextSession()
-      : { member: undefined };
+      : { member: undefined, revision: 0 };
     if (path !== "/etcdserverpb.Auth/Authenticate") this.#sessions.set(peer, session);
     return session;
   }

@@ -16,6 +16,9 @@ import {
   type Member,
   type MemberLink,
   memberLimits,
+  noteRevision,
+  prefixBytes,
+  readRevision,
   takesSingleRequest,
 } from "../../core/index.ts";
 import { callLimits } from "../limits.ts";
@@ -110,6 +113,12 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
     this.client.sendHeaders(responseHeaders(head));
   }
 
+  /** Gets the first bytes of the response. */
+  noteStart(start: Buffer, member: Member): void {
+    const { request, session } = this.#start;
+    if (request.method.hasRevision) noteRevision(readRevision(start, prefixBytes), session, member);
+  }
+
   /** Reopens the client's flow control window. */
   memberDrained(): void {
     this.#requestBuffer.consume(this.#owedBytes);
@@ -153,15 +162,17 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
     const { pool, clock } = this.#deps;
     const { request, session } = this.#start;
     const lane = chooseLane(this.client.memory);
-    const ready = this.#attempts === 0 ? pool.chooseMember(session)?.dialer.link(lane) : undefined;
+    const { method } = request;
+    const member = this.#attempts === 0 && method.use.kind === "call" ? pool.chooseMember(session) : undefined;
+    const ready = member !== undefined && member.revision >= session.revision ? member.dialer.link(lane) : undefined;
     if (ready !== undefined) {
       this.#send(ready, request.headers(ready.connection.peer.isEncrypted));
       return;
     }
     const leftMs = (): number => this.#startMs + (request.timeoutMs ?? Number.POSITIVE_INFINITY) - clock.monotonicMs();
     const waitMs = Math.max(0, Math.min(memberLimits.memberWaitMs, leftMs()));
-    this.#stopWaiting = pool.acquire({ session, lane, waitMs }, (link) => {
-      if (link === undefined) this.#fail(StatusCode.unavailable, pool.formatNoMemberError());
+    this.#stopWaiting = pool.acquire({ session, lane, method, waitMs }, (link, limit) => {
+      if (link === undefined) this.#fail(StatusCode.unavailable, limit ?? pool.formatNoMemberError());
       else this.#send(link, withTimeout(request.headers(link.connection.peer.isEncrypted), leftMs()));
     });
   }
@@ -194,6 +205,10 @@ export class ForwardedCall implements StreamReceiver, RequestSink {
   }
 }
 
+/** The revision is within this many bytes of the start of a response. */
+const headerBytesMax = 64;
+const noBytes = Buffer.alloc(0);
+
 type Use = Pick<ConnectionUse, "kind" | "onStall" | "isCandidate">;
 const movedUse: Use = { kind: "call", onStall: "wait" };
 
@@ -210,6 +225,8 @@ class Attempt implements ResponseReceiver, ConnectionUse {
   /** The bytes received from the member that were not yet returned to its flow control window. */
   #owedBytes = 0;
   #window: WindowTuner | undefined;
+  /** The response so far, until it is known to include the revision. */
+  #start: Buffer | undefined = noBytes;
 
   constructor(
     call: ForwardedCall,
@@ -246,6 +263,7 @@ class Attempt implements ResponseReceiver, ConnectionUse {
 
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
     const { client } = this.#call;
+    if (this.#start !== undefined) this.#readStart(bytes.subarray(start, end));
     this.#window ??= new WindowTuner(this.member, {
       memory: client.memory,
       roundTripMs: this.#link.deps.clock.monotonicMs() - this.#startMs,
@@ -271,6 +289,13 @@ class Attempt implements ResponseReceiver, ConnectionUse {
     const bytes = this.#owedBytes;
     this.#owedBytes = 0;
     if (!this.member.isClosed) this.#window?.consume(bytes);
+  }
+
+  /** A frame may end anywhere, so this collects the bytes that the response header can take. */
+  #readStart(bytes: Buffer): void {
+    const start = this.#start!.length === 0 ? bytes : Buffer.concat([this.#start!, bytes]);
+    this.#start = start.length < headerBytesMax ? start : undefined;
+    this.#call.noteStart(start, this.#link.member);
   }
 
   /** Implements `ConnectionUse`. */

@@ -111,7 +111,7 @@ export class Http1Proxy extends Server {
   }
 
   #sessionOf(socket: Duplex): ClientSession {
-    const known = this.#sessions.get(socket) ?? { member: undefined };
+    const known = this.#sessions.get(socket) ?? { member: undefined, revision: 0 };
     this.#sessions.set(socket, known);
     return known;
   }

@@ -63,7 +63,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
     body,
     bodyBytes: isLast ? 0 : head.contentLength,
     memory: stream.memory,
-    session: { member: undefined },
+    session: { member: undefined, revision: 0 },
     onGone: (listener) => outlet.onGone(listener),
   });
   body.resume();
