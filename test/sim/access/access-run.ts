@@ -50,7 +50,7 @@ export class AccessRun {
     this.world = new World(seed, { plan });
     this.#members = new Members(this.world);
     // The clients of this run judge their errors themselves.
-    this.world.incidents.set("outage", Infinity);
+    this.world.record("outage");
   }
 
   run(): Promise<void> {

@@ -8,14 +8,14 @@ import { RouteRun } from "./route-run.ts";
 
 /** A long run that misses one of these has stopped testing it. */
 export const rareStates: readonly string[] = [
-  "a new watch waits for its member to catch up",
-  "failover inside a response",
+  "a watch stream stays on its shared feed",
+  "exception: A resumed watch is compacted",
+  "exception: A resumed watch is rejected",
+  "exception: A stream ends inside a response",
   "moved a watch stream: changed watches",
   "moved a watch stream: identical watches",
   "moved a watch stream: slow client",
-  "moved watch rejected",
   "observer ended",
-  "quiet watch compacted after a failover",
   "watch compacted",
   "watch ended by a revert",
 ];

@@ -11,6 +11,7 @@ import {
 import { etcdserverpb, mvccpb, services } from "../../../src/wire/protobuf/index.ts";
 import type { Change } from "../../support/history/records.ts";
 import { memberUrls } from "../proxies/members.ts";
+import { fewStreamsMax } from "../proxies/plan.ts";
 import type { Process, World } from "../proxies/world.ts";
 import { pick } from "../world/dice.ts";
 import { ModelWatches } from "./model-watches.ts";
@@ -44,8 +45,6 @@ export class ModelCluster {
   readonly members: readonly ModelMember[];
   /** The requests that members have had on watch streams. */
   readonly charges = { creations: [] as WatchKind[], progress: 0 };
-  /** The watches that a compaction ended at a member after they had begun. */
-  readonly overtaken: { readonly key: Buffer; readonly compactRevision: number }[] = [];
   compactRevision = 0;
   hasTokenExpired = false;
   isReverted = false;
@@ -94,9 +93,13 @@ export class ModelCluster {
     return revision;
   }
 
-  /** It is at a revision that every member has applied. */
+  /** The revision that every running member has applied. */
+  get appliedRevision(): number {
+    return Math.min(...this.members.flatMap(({ process, revision }) => (process ? revision : [])));
+  }
+
   compact(): void {
-    this.compactRevision = Math.min(...this.members.flatMap(({ process, revision }) => (process ? revision : [])));
+    this.compactRevision = this.appliedRevision;
   }
 
   crash(member: ModelMember): void {
@@ -122,6 +125,7 @@ export class ModelCluster {
     const header = () =>
       etcdserverpb.ResponseHeader.create({ clusterId, memberId: member.id, revision: member.revision });
     const catchUp = async (revision: number) => {
+      while (revision > 0 && this.members.filter((one) => one.hasNoLeader).length > 1) await incarnation.sleep(10);
       if (member.revision < revision) await incarnation.sleep(member.lagMs + 0.1);
       return { header: header() };
     };
@@ -129,14 +133,18 @@ export class ModelCluster {
       etcdserverpb.Member.create({ id, name: `m${id}`, clientUrls: [url] }),
     );
     const logger = this.#world.createLogger(`m${member.id}`);
-    const server = createGrpcServer({ clock, logger, onInternalError, turns: new Turns(clock) }).addService([
+    const limits = this.#world.has("few streams") ? { maxConcurrentStreams: fewStreamsMax } : {};
+    const server = createGrpcServer({ clock, logger, onInternalError, turns: new Turns(clock), ...limits }).addService([
       unary(Status, () =>
         Status.response.create({ header: header(), version: this.#version, leader: member.hasNoLeader ? 0n : 1n }),
       ),
       unary(MemberList, async ({ linearizable }) =>
-        MemberList.response.create({ ...(await catchUp(linearizable ? this.revision : 0)), members }),
+        MemberList.response.create({
+          ...(await catchUp(linearizable && this.hasOrderedProgress ? this.revision : 0)),
+          members,
+        }),
       ),
-      unary(Range, async () => Range.response.create(await catchUp(this.revision))),
+      unary(Range, async ({ serializable }) => Range.response.create(await catchUp(serializable ? 0 : this.revision))),
       unary(Put, async ({ key }) => Put.response.create(await catchUp(this.write([{ key: `${key}`, value: "" }])))),
       streaming(Watch, (call) => this.#openWatches(member, call, header)),
       streaming(LeaseKeepAlive, (call) => {
@@ -188,7 +196,7 @@ export class ModelCluster {
           ? deniedText
           : undefined;
       },
-      onOvertaken: ({ key }) => this.overtaken.push({ key: Buffer.from(key), compactRevision: this.compactRevision }),
+      record: (cause) => this.#world.record(cause),
     });
     member.streams.add(stream);
     call.onOver(() => member.streams.delete(stream));

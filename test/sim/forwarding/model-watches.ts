@@ -1,6 +1,7 @@
 import type { BidiCall } from "../../../src/wire/grpc/index.ts";
 import { etcdserverpb, mvccpb } from "../../../src/wire/protobuf/index.ts";
 import type { Change } from "../../support/history/records.ts";
+import type { Cause } from "../proxies/exceptions.ts";
 import { listEvents } from "../proxies/watch-model.ts";
 import { formatRequest, formatResponse } from "./format-messages.ts";
 
@@ -12,6 +13,8 @@ type Response = etcdserverpb.WatchResponse;
 const replay = { intervalMs: 100, revisionsMax: 5 };
 const notifyIntervalMs = 1_000;
 const fragmentBytes = 300_000;
+/** Such a response occupies a link for 50 ms. */
+const heavyBytes = 50_000;
 
 /** What a watch stream needs of its member. */
 export interface WatchSource {
@@ -25,16 +28,13 @@ export interface WatchSource {
   after(delayMs: number, run: () => void): void;
   /** Counts the request. @returns why it is rejected */
   admit(request: Partial<etcdserverpb.WatchRequest>): string | undefined;
-  /** A compaction has ended a watch that had begun and was behind. */
-  onOvertaken(request: CreateRequest): void;
+  record(cause: Cause): void;
 }
 
 interface Watcher {
   readonly request: CreateRequest;
   nextRevision: number;
   isSynced: boolean;
-  /** False until the first batch of its replay. */
-  hasBegun: boolean;
   isQuiet: boolean;
 }
 
@@ -76,7 +76,6 @@ export class ModelWatches {
         request: createRequest,
         nextRevision,
         isSynced: nextRevision > revision,
-        hasBegun: nextRevision > revision,
         isQuiet: true,
       });
       this.#send({ watchId, created: true });
@@ -84,12 +83,13 @@ export class ModelWatches {
       if (createRequest.progressNotify) this.#notifyLater();
     } else if (cancelRequest !== undefined) {
       if (this.watchers.delete(cancelRequest.watchId)) this.#send({ watchId: cancelRequest.watchId, canceled: true });
-    } else if (!hasOrderedProgress || this.watchers.values().every((one) => this.#isCurrent(one)))
-      this.#send({ watchId: -1n });
-  }
-
-  #isCurrent({ isSynced, request }: Watcher): boolean {
-    return isSynced && (request.startRevision <= this.#source.revision || !this.#source.hasOrderedProgress);
+    } else {
+      const watchers = [...this.watchers.values()];
+      const isEarly = watchers.some((one) => one.request.startRevision > revision);
+      // etcd 3.4 responds nevertheless, but a proxy withholds that response as later releases do.
+      if (isEarly) this.#source.record("progress withheld");
+      if (!hasOrderedProgress || (!isEarly && watchers.every(({ isSynced }) => isSynced))) this.#send({ watchId: -1n });
+    }
   }
 
   #advance(watchId: bigint, watcher: Watcher): void {
@@ -97,11 +97,9 @@ export class ModelWatches {
     const { request, nextRevision } = watcher;
     if (nextRevision < compactRevision && !watcher.isSynced) {
       this.watchers.delete(watchId);
-      if (watcher.hasBegun) this.#source.onOvertaken(request);
       this.#send({ watchId, canceled: true, compactRevision });
       return;
     }
-    watcher.hasBegun = true;
     const all = listEvents({ request, history, nextRevision }, revision);
     const revisions = [...new Set(all.map((event) => event.revision))];
     const limit = this.#isFull ? 0 : replay.revisionsMax;
@@ -155,6 +153,7 @@ export class ModelWatches {
   #send(fields: Partial<Response>): void {
     const response = WatchResponse.create({ header: this.#source.header(), ...fields });
     this.#source.log(`-> ${formatResponse(response)}`);
+    if (WatchResponse.size(response) > heavyBytes) this.#source.record("heavy stream");
     if (!this.#call.send(response)) this.#isFull = true;
   }
 }

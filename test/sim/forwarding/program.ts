@@ -27,6 +27,9 @@ const featureChances = {
   users: 400,
   /** Connections that begin with Status, which the reverse proxy spreads over the members. */
   tools: 300,
+  /** A client mixes linearizable and serializable reads. */
+  reads: 300,
+  "few streams": 200,
   renewals: 150,
   observers: 150,
   /** The member with the most watches reports no leader for a moment, so that calls leave it but streams do not. */
@@ -45,7 +48,7 @@ export type Request =
   | { kind: "create"; watch: WatchKind; start: "now" | "after a put" | "oldest" | "compacted" | number }
   /** It refers to the nth creation of its client. */
   | { kind: "cancel"; nth: number }
-  | { kind: "progress" };
+  | { kind: "progress"; isAfterPut?: boolean };
 
 export interface ClientProgram {
   readonly name: string;
@@ -109,7 +112,8 @@ function drawClient(
   let created = 0;
   for (let left = 1 + random.below(pick(random, [1, 3, 12])); left > 0; left--) {
     if (created > 0 && uses("cancellations", 250)) requests.push({ atMs, kind: "cancel", nth: random.below(created) });
-    else if (created > 0 && uses("progress", 300)) requests.push({ atMs, kind: "progress" });
+    else if (created > 0 && uses("progress", 300))
+      requests.push({ atMs, kind: "progress", isAfterPut: chance(random, 300) });
     else {
       const own = prefix(`${uses("large values", 400) ? "large/" : ""}own/${name}/${created++}`);
       const watch = uses("own watches", 300) ? { ...pick(random, kinds), ...own } : pick(random, kinds);
@@ -171,9 +175,7 @@ export function drawProgram(random: Random): Program {
     Array.from({ length: pick(random, [0, 0, 4]) }, () => atMs + between(random, [0, 12])),
   );
   // A request is often under way when the member fails, or while its successor creates the watches.
-  const aimedAt = clients
-    .flatMap(({ requests }) => requests.slice(1))
-    .map(({ atMs }) => atMs + between(random, [-8, 4]));
+  const aimedAt = clients.flatMap(({ requests }) => requests).map(({ atMs }) => atMs + between(random, [-8, 4]));
   const anyMs = between(random, [0, durationMs + 2_000]);
   const crashMs = features.has("crash") ? pick(random, [anyMs, pick(random, [anyMs, ...aimedAt])]) : Infinity;
   // The next member may not have applied these yet.
@@ -200,6 +202,9 @@ export function drawProgram(random: Random): Program {
     for (const atMs of drawTimes(8)) writes.push({ atMs, keys: ["large/1"], bytes: 400_000 });
   }
   const compactionsMs = drawTimes(features.has("compactions") ? 2 : 0);
+  // A compaction may come while a stream leaves a shared feed.
+  if (compactionsMs.length > 0 && aimedAt.length > 0)
+    compactionsMs.push(pick(random, aimedAt) + between(random, [8, 60]));
   // A large response may follow a compaction at once.
   for (const { atMs, bytes } of writes) if (bytes === 500_000 && compactionsMs.length > 0) compactionsMs.push(atMs - 1);
   return {

@@ -1,6 +1,8 @@
 import { services } from "../../../src/wire/protobuf/index.ts";
 import { SimulatedConnection } from "../proxies/connection.ts";
 import { memberUrls } from "../proxies/members.ts";
+import { OrderedReader } from "../proxies/ordered-reader.ts";
+import type { Load } from "../proxies/plan.ts";
 import { SimulatedProxy } from "../proxies/proxy.ts";
 import { type Process, World } from "../proxies/world.ts";
 import { pick } from "../world/dice.ts";
@@ -15,9 +17,11 @@ const { Observe } = services["v3electionpb.Election"];
 export type RouteName = "direct" | "reverse" | "grpc";
 
 /** The time after the program, for the responses that are still due. */
-export const drainMs = 8_000;
+const drainMs = 8_000;
 const linkBytesPerMs = 1_000;
 const restartMs = 1_500;
+/** A proxy polls once a second, so it sees this at most once. */
+const briefOutageMs = 800;
 
 /** Runs a program on one route. Without a proxy no member fails, as that route shows what a healthy member does. */
 export class RouteRun {
@@ -25,7 +29,8 @@ export class RouteRun {
   readonly route: RouteName;
   readonly clients = new Map<ClientProgram, WatchClient>();
   readonly cluster: ModelCluster;
-  /** What the members were asked for until the end of `drainMs`. */
+  /** When the transcripts end, and what the members were asked for until then. */
+  endMs = 0;
   charges: ModelCluster["charges"] = { creations: [], progress: 0 };
   readonly #program: Program;
   readonly #process: Process;
@@ -33,7 +38,8 @@ export class RouteRun {
   #startMs = 0;
 
   constructor(route: RouteName, program: Program, options: { seed: number; print?: (line: string) => void }) {
-    this.world = new World(options.seed, { ...options, plan: { loads: ["small budget"], faults: [] } });
+    const loads: Load[] = program.features.has("few streams") ? ["small budget", "few streams"] : ["small budget"];
+    this.world = new World(options.seed, { ...options, plan: { loads, faults: [] } });
     this.route = route;
     this.#program = program;
     this.#process = this.world.startProcess();
@@ -60,19 +66,25 @@ export class RouteRun {
       });
     }
     for (const atMs of compactionsMs) this.#at(atMs, () => cluster.compact());
-    this.#at(expiryMs, () => (cluster.hasTokenExpired = true));
+    this.#at(expiryMs, () => {
+      cluster.hasTokenExpired = true;
+      world.record("token expiry");
+    });
     if (this.#proxy !== undefined && crashMs < Infinity) this.#at(crashMs, () => this.#crash());
     if (features.has("brief outage")) {
       this.#at(300, () => {
         const member = Object.assign(cluster.findBusiest(), { hasNoLeader: true });
-        world.loop.after(1_500, () => (member.hasNoLeader = false));
+        world.loop.after(briefOutageMs, () => (member.hasNoLeader = false));
       });
     }
     const others = await this.#connect();
+    if (features.has("reads")) this.#readInOrder(others).catch(world.fail);
     if (features.has("observers")) this.#observe(others);
     if (features.has("renewals")) this.#at(durationMs / 2, () => this.#renewTogether(others));
     await Promise.all(clients.map((client) => this.#runClient(client)));
     await this.#sleepUntil(durationMs + drainMs);
+    await this.#finishTransfers();
+    this.endMs = world.loop.nowMs - this.#startMs;
     const [held, open] = [cluster.listWatches().length, this.#countOpenWatches()];
     world.check(held <= open, "members hold only the watches of clients", `${held} for ${open}`);
     this.charges = structuredClone(cluster.charges);
@@ -86,6 +98,16 @@ export class RouteRun {
     await world.loop.sleep(2_000);
     const left = { watches: cluster.listWatches().length, bytes: this.#proxy?.budget.usedBytes ?? 0 };
     world.check(left.watches + left.bytes === 0, "nothing is left once the clients are gone", JSON.stringify(left));
+  }
+
+  /** Large responses can take longer than `drainMs` on a link. Only a transfer that goes on extends the run. */
+  async #finishTransfers(): Promise<void> {
+    const clients = [...this.clients.values()];
+    const countBytes = (): number => clients.reduce((sum, { receivedBytes }) => sum + receivedBytes, 0);
+    for (let before = 0; countBytes() - before > 100_000 && clients.some(({ isWaiting }) => isWaiting); ) {
+      before = countBytes();
+      await this.world.loop.sleep(drainMs);
+    }
   }
 
   async #runClient(program: ClientProgram): Promise<void> {
@@ -126,8 +148,20 @@ export class RouteRun {
     const { world, cluster } = this;
     const member = cluster.findBusiest();
     world.trace.add(`m${member.id} crashes`);
+    world.record("member failure");
     cluster.crash(member);
     world.loop.after(restartMs, () => cluster.start(member));
+  }
+
+  /** It reads around the writes and the crash, when the members differ. No read may fail. */
+  async #readInOrder(connection: SimulatedConnection): Promise<void> {
+    const { writes, crashMs, durationMs } = this.#program;
+    const reader = new OrderedReader(this.world, connection, this.route);
+    const timesMs = [...writes.slice(0, 10).map(({ atMs }) => atMs), crashMs - 8].filter((atMs) => atMs < durationMs);
+    for (const atMs of timesMs.sort((a, b) => a - b)) {
+      await this.#sleepUntil(atMs);
+      for (const serializable of [true, false, true, true]) await reader.read({ serializable });
+    }
   }
 
   /** The election never changes, so a second response is a repetition. */

@@ -1,17 +1,31 @@
 // Sequences that random programs rarely reach. In each, the last client must get a response to all its requests.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { expiredText } from "./model-cluster.ts";
 import type { Program } from "./program.ts";
 import { type RouteName, RouteRun } from "./route-run.ts";
 import { client, create, toProgram, write } from "./scenarios.ts";
 
-async function assertServed(route: RouteName, fields: Partial<Program>, prepare?: (run: RouteRun) => void) {
+async function runServed(route: RouteName, fields: Partial<Program>, prepare?: (run: RouteRun) => void) {
   const run = new RouteRun(route, toProgram(fields), { seed: 1 });
   prepare?.(run);
   await run.run();
   assert.ifError(run.world.error);
-  const { waits, ended } = run.clients.get(fields.clients!.at(-1)!)!.transcript;
-  assert.deepEqual([ended, [...waits].filter(([, { cameMs }]) => cameMs === undefined)], [undefined, []]);
+  const { waits, ended, needlessCompactions } = run.clients.get(fields.clients!.at(-1)!)!.transcript;
+  const missing = [...waits].filter(([, { cameMs }]) => cameMs === undefined);
+  assert.deepEqual({ ended, missing, needlessCompactions }, { ended: undefined, missing: [], needlessCompactions: [] });
+  return run;
+}
+
+async function assertServed(...args: Parameters<typeof runServed>): Promise<void> {
+  await runServed(...args);
+}
+
+/** From this time on, a message to or from a member takes 100 ms. The program starts at 100 ms. */
+function delayLinks({ world, cluster }: RouteRun, atMs: number): void {
+  world.loop.after(100 + atMs, () => {
+    for (const { url } of cluster.members) world.streams.conditions.set(url, { delayMs: 100 });
+  });
 }
 
 const large = write(200, "a", 1_200_000);
@@ -24,12 +38,8 @@ test("a watch is cancelled while the next member repeats its large last event", 
       writes: [large, write(2_000, "other")],
       crashMs: 2_500,
     },
-    ({ world, cluster }) => {
-      // The request reaches the member only after it has sent the event.
-      world.loop.after(2_640, () => {
-        for (const { url } of cluster.members) world.streams.conditions.set(url, { delayMs: 100 });
-      });
-    },
+    // The request reaches the member only after it has sent the event.
+    (run) => delayLinks(run, 2_540),
   ));
 
 test("an idle cluster reports progress after a failover that repeats a large event", () =>
@@ -65,4 +75,90 @@ test("a stream that has had no watch during a revert gets progress afterwards", 
       writes: [write(200, "a"), write(300, "a")],
     },
     ({ world, cluster }) => world.loop.after(1_000, () => cluster.revert()),
+  ));
+
+for (const route of ["reverse", "grpc"] as const) {
+  test(`${route} proxy: a stream stays during an election that one member does not notice`, () =>
+    // The next member would reject the expired token.
+    assertServed(
+      route,
+      { clients: [client("A", [create(100, "a")], { user: "expiring" })], writes: [write(9_000, "a")], expiryMs: 300 },
+      ({ world, cluster }) =>
+        world.loop.after(1_000, () => {
+          const used = cluster.findBusiest();
+          const noticing = [used, cluster.members.find((one) => one !== used)!];
+          for (const member of noticing) member.hasNoLeader = true;
+          world.loop.after(5_500, () => {
+            for (const member of noticing) member.hasNoLeader = false;
+          });
+        }),
+    ));
+}
+
+for (const change of [create(1_000, "b"), { atMs: 1_000, kind: "cancel", nth: 1 } as const]) {
+  const sharing = (fields = {}) => [
+    client("A", [create(100, "a"), create(100, "quiet")], fields),
+    client("B", [create(200, "a"), create(200, "quiet"), change], fields),
+  ];
+
+  test(`a stream with an expired token keeps its shared watches after a request to ${change.kind} one`, async () => {
+    const clients = sharing({ user: "expiring" });
+    const run = await runServed("grpc", { clients, writes: [write(2_000, "a")], expiryMs: 500 });
+    const { rejections, waits } = run.clients.get(clients[1]!)!.transcript;
+    assert.deepEqual(rejections, change.kind === "create" ? ["", "", expiredText] : ["", ""]);
+    assert.ok(waits.has("write 0 at watch 0") && run.world.counts.has("moved a watch stream: identical watches"));
+  });
+
+  test(`no compaction ends a shared watch after a request to ${change.kind} one`, async () => {
+    const timesMs = Array.from({ length: 40 }, (_, n) => 1_000 + 10 * n);
+    const writes = timesMs.map((atMs) => write(atMs, "a"));
+    const run = await runServed("grpc", { clients: sharing(), writes, compactionsMs: timesMs });
+    assert.equal(run.world.counts.get("watch compacted"), undefined);
+  });
+}
+
+test("a progress request gets no response that the member gave before it", () =>
+  assertServed(
+    "grpc",
+    {
+      clients: [
+        client("A", [create(100, "a"), { atMs: 1_000, kind: "progress" }]),
+        client("B", [create(200, "a"), { atMs: 1_180, kind: "progress" }]),
+      ],
+      writes: [write(1_120, "other")],
+    },
+    (run) => delayLinks(run, 900),
+  ));
+
+test("a feed joins no other while one of its clients is leaving it", async () => {
+  // C leaves the feed of A and B, and gets ahead of it by a progress request. After 5 s, that feed would join C's.
+  const requests = [create(300, "a"), create(1_000, "c"), { atMs: 1_500, kind: "cancel", nth: 1 } as const];
+  await assertServed(
+    "grpc",
+    {
+      clients: [
+        client("A", [create(100, "a")]),
+        client("C", [...requests, { atMs: 4_000, kind: "progress" }]),
+        client("B", [create(200, "a"), create(5_950, "b")]),
+      ],
+      writes: [write(3_000, "other"), write(8_000, "b")],
+    },
+    (run) => delayLinks(run, 5_500),
+  );
+});
+
+test("a quiet watch keeps its position while the next member has yet to confirm it", () =>
+  assertServed(
+    "reverse",
+    {
+      clients: [client("A", [create(100, "a"), { atMs: 700, kind: "progress" }])],
+      writes: [write(300, "other"), write(400, "other"), write(5_000, "a")],
+      compactionsMs: [800],
+      crashMs: 1_000,
+    },
+    (run) => {
+      delayLinks(run, 900);
+      // The second member fails before the proxy has its confirmation.
+      run.world.loop.after(1_350, () => run.cluster.crash(run.cluster.findBusiest()));
+    },
   ));

@@ -19,7 +19,7 @@ export interface Transcript {
   /** The reason for each creation: empty if it was accepted. */
   readonly rejections: string[];
   /** The watches that ended as compacted although they had missed nothing, with the time of the notice. */
-  readonly needlessCompactions: { readonly nth: number; readonly atMs: number; readonly compactRevision: number }[];
+  readonly needlessCompactions: { readonly nth: number; readonly atMs: number }[];
   ended?: { readonly atMs: number; readonly isInsideResponse: boolean };
 }
 
@@ -49,7 +49,8 @@ export class WatchClient {
   readonly #call: RawCall<etcdserverpb.WatchRequest>;
   readonly #creations: Creation[] = [];
   readonly #dueEvents: { readonly nth: number; readonly revision: number; readonly what: string }[] = [];
-  #progressCount = 0;
+  /** For each wait for progress, the revision that ends it. */
+  readonly #progressRevisions = new Map<string, number>();
   /** The size of its last response. A proxy may be inside the next one of a large response's fragments. */
   #lastBytes = 0;
 
@@ -68,12 +69,24 @@ export class WatchClient {
     return this.#creations.length - this.transcript.rejections.length;
   }
 
+  get isWaiting(): boolean {
+    return this.isOpen && this.transcript.waits.values().some(({ cameMs }) => cameMs === undefined);
+  }
+
+  get receivedBytes(): number {
+    return this.#deps.connection.receivedBytes;
+  }
+
   async send(request: Request): Promise<void> {
     if (request.kind === "create") await this.#create(request);
     else if (request.kind === "cancel") this.#cancel(request.nth);
     else {
-      this.#expect(`progress ${this.#progressCount++}`);
-      this.#send({ progressRequest: WatchProgressRequest.create() });
+      const put = request.isAfterPut ? await this.#put() : undefined;
+      const nth = this.#progressRevisions.size / 2;
+      this.#progressRevisions.set(`progress ${nth}`, put?.revision ?? 0);
+      this.#progressRevisions.set(`progress ${nth} from after the request`, this.#deps.cluster.appliedRevision);
+      for (const what of [...this.#progressRevisions.keys()].slice(-2)) this.#expect(what);
+      if (this.isOpen) this.#send({ progressRequest: WatchProgressRequest.create() });
     }
   }
 
@@ -111,16 +124,10 @@ export class WatchClient {
 
   /** @returns nothing if it fails */
   #put(): Promise<etcdserverpb.ResponseHeader | undefined> {
-    const { connection } = this.#deps;
-    return new Promise((resolve) => {
-      if (!connection.isOpen) return resolve(undefined);
-      const call = connection.call(Put, [], {
-        onResponse: ({ header }) => resolve(header),
-        onEnd: () => resolve(undefined),
-      });
-      call.send(Put.request.create({ key: Buffer.from("unwatched") }));
-      call.finish();
-    });
+    return this.#deps.connection.unary(Put, Put.request.create({ key: Buffer.from("unwatched") })).then(
+      ({ header }) => header,
+      () => undefined,
+    );
   }
 
   /** An unconfirmed watch is cancelled once it has an ID. */
@@ -150,7 +157,7 @@ export class WatchClient {
     this.model.checkOrder(response);
     if (created) this.#onCreated(response);
     else if (watchId === -1n) {
-      for (let n = 0; n < this.#progressCount; n++) this.#noteCame(`progress ${n}`);
+      for (const [what, revision] of this.#progressRevisions) if (header!.revision >= revision) this.#noteCame(what);
       // A proxy passes on the progress of etcd 3.4, which may overtake events. After a revert it goes back.
       const { hasOrderedProgress, isReverted } = this.#deps.cluster;
       if (hasOrderedProgress && !isReverted) this.model.onProgress(header!);
@@ -174,11 +181,8 @@ export class WatchClient {
     const { revision } = response.header!;
     const { cluster } = this.#deps;
     const { put } = creation;
-    // After a failover, the next member may lag behind the one that has served the put. A revert undoes the put.
-    const hasFailedOver = cluster.members.some(
-      ({ id, process, hasNoLeader }) => !process || (hasNoLeader && id === put?.memberId),
-    );
-    const isAfterPut = revision >= (put?.revision ?? 0) || cluster.isReverted || hasFailedOver;
+    // A revert undoes the put.
+    const isAfterPut = revision >= (put?.revision ?? 0) || cluster.isReverted;
     this.#check(isAfterPut, "a watch begins after its client's writes", `at ${revision}`);
     this.model.onCreated(creation.request, response, cluster.findHistory(revision));
     Object.assign(creation, { id: response.watchId, watcher: this.model.watchers.get(response.watchId) });
@@ -201,8 +205,8 @@ export class WatchClient {
     // A member may not have begun a replay that finds no events.
     const isAtOldStart =
       watcher.nextRevision === Number(watcher.request.startRevision) && watcher.nextRevision < compactRevision;
-    if (!isAtOldStart && listEvents(watcher, compactRevision - 1).length === 0)
-      this.transcript.needlessCompactions.push({ nth, atMs: this.#deps.readTimeMs(), compactRevision });
+    if (!isAtOldStart && !cluster.isReverted && listEvents(watcher, compactRevision - 1).length === 0)
+      this.transcript.needlessCompactions.push({ nth, atMs: this.#deps.readTimeMs() });
   }
 
   #onEnd(error: ClientError, isInsideMessage: boolean): void {

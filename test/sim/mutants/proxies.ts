@@ -37,8 +37,8 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
   {
     name: "progress goes back",
     file: `${watch}/client-watches.ts`,
-    find: "!this.#mayReport(header.revision, this.#listRunning())",
-    replace: "false",
+    find: "isCurrent && !this.#output.isFull && this.#mayReport(revision, this.#listRunning())",
+    replace: "!this.#output.isFull",
   },
   {
     name: "progress stops after a failover",
@@ -67,8 +67,23 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
       { file: `${watch}/revert-check.ts`, find: "if (revision < seenRevision) onReverted(revision);", replace: "" },
     ],
   },
+  {
+    name: "streams wait for memory that their own windows hold",
+    file: `${watch}/watch-feed.ts`,
+    find: "(mayRepeat || watch.watchers.size > 1 || this.clients.size > 1)",
+    replace: "true",
+    script: "test/sim/proxies/limits.test.ts",
+  },
+  {
+    name: "watches take the streams that calls need",
+    file: "src/proxy/core/members/member-pool.ts",
+    find: "dialer?.linkForStream(lane)",
+    replace: "dialer?.link(lane)",
+    script: "test/sim/proxies/limits.test.ts",
+  },
 ];
 
+const scenarios = "test/sim/forwarding/scenarios.test.ts";
 const sharing = "src/proxy/grpc/services/shared-watches.ts";
 
 const forwardingMutants: typeof mutants = [
@@ -87,13 +102,13 @@ const forwardingMutants: typeof mutants = [
   {
     name: "a large response repeats the last revision",
     file: `${watch}/watch-feed.ts`,
-    find: "watch.position.nextRevision < clientRevision && !client.isInsideResponse",
+    find: "mayRepeat && !client.isInsideResponse",
     replace: "false",
   },
   {
     name: "a watch is shared before it has caught up",
     file: `${watch}/watch-position.ts`,
-    find: "return areCurrent && isStarted && other.#nextRevision >= this.#undeliveredRevision;",
+    find: "return areCurrent && isStarted && isAbreast && other.#nextRevision >= this.#undeliveredRevision;",
     replace: "return true;",
     also: [{ file: sharing, find: ' || position.state !== "current"', replace: "" }],
   },
@@ -148,14 +163,14 @@ const forwardingMutants: typeof mutants = [
   {
     name: "a stream creates a watch of its own on a shared feed",
     file: `${watch}/client-watches.ts`,
-    find: "if (clients.size > 1) this.#leave();",
-    replace: "if (false) this.#leave();",
+    find: "from.clients.size === 1 ||",
+    replace: "true ||",
   },
   {
     name: "a new watch begins at a member that lacks its client's write",
     file: `${watch}/client-watches.ts`,
-    find: "probeProgress(link).then(proceed, proceed);",
-    replace: "queueMicrotask(proceed);",
+    find: "this.#findFloor(watcher.requestRevision)",
+    replace: "0",
   },
   {
     name: "the last progress of a rejected watch is one revision ahead",
@@ -192,6 +207,52 @@ const forwardingMutants: typeof mutants = [
     file: "src/proxy/core/calls/member-call.ts",
     find: "hasResponse: this.#hasResponse",
     replace: "hasResponse: false",
+  },
+  {
+    name: "the gRPC proxy's cache ignores the revisions that clients have seen",
+    file: "src/proxy/grpc/services/key-value.ts",
+    find: "this.#cache?.revision !== cluster.revision",
+    replace: "this.#cache === undefined || this.#cache.size === 0",
+  },
+  {
+    name: "a read goes to a member that is behind its client",
+    file: "src/proxy/core/calls/methods.ts",
+    find: 'reading.includes(path) ? "always"',
+    replace: 'false ? "always"',
+  },
+  {
+    name: "a stream leaves a shared feed before it has read it up to the new one",
+    file: `${watch}/handover.ts`,
+    find: "watcher.nextRevision < placeholder.nextRevision",
+    replace: "false",
+  },
+  {
+    name: "a position is forgotten when a watcher moves to another watch",
+    file: `${watch}/watcher.ts`,
+    find: "this.#leftRevision = this.nextRevision;",
+    replace: "",
+    script: scenarios,
+  },
+  {
+    name: "a progress request joins a round that is already running",
+    file: `${watch}/progress-rounds.ts`,
+    find: "    this.#next ??= [];",
+    replace: "if (this.#running && listener) return void this.#running.listeners.push(listener);\nthis.#next ??= [];",
+    script: scenarios,
+  },
+  {
+    name: "two feeds merge while a client leaves one of them",
+    file: sharing,
+    find: " || this.#feed.clients.values().some((client) => client.isChanging)",
+    replace: "",
+    script: scenarios,
+  },
+  {
+    name: "streams move to a member that has not noticed an election",
+    file: "src/proxy/core/members/member-tracker.ts",
+    find: "other.checkCurrent(sinceMs)",
+    replace: "true",
+    script: scenarios,
   },
 ];
 

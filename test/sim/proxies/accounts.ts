@@ -1,5 +1,6 @@
 import type { Metadata } from "../../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import type { Members } from "./members.ts";
 import { shortTokenTtlMs } from "./plan.ts";
 import { password, type Route } from "./route.ts";
 
@@ -17,11 +18,13 @@ export interface Login {
 /** The users of a run, and what each may expect. */
 export class Accounts {
   readonly #admin: Route;
+  readonly #members: Members;
   readonly #logins = new Map<User, Login>();
   /** The user "revoked" loses its permissions between these times. */
   readonly #revocation = { fromMs: Infinity, untilMs: Infinity };
 
-  constructor(admin: Route) {
+  constructor(admin: Route, members: Members) {
+    this.#members = members;
     this.#admin = admin;
   }
 
@@ -64,8 +67,8 @@ export class Accounts {
 
   mustBeRejected({ user }: Login): boolean {
     const { world } = this.#admin;
-    // A member that has restarted or was restored may not know of the revocation.
-    const isRevoked = world.loop.nowMs > this.#revocation.untilMs && !world.had(["outage"], this.#revocation.fromMs);
+    // The backup of a restore is from before the revocation.
+    const isRevoked = world.loop.nowMs > this.#revocation.untilMs && this.#members.histories.size === 1;
     return world.has("users") && (user === "" || user === "stranger" || (user === "revoked" && isRevoked));
   }
 
@@ -81,6 +84,6 @@ export class Accounts {
   #mayBeInvalid({ atMs }: Login): boolean {
     const { world } = this.#admin;
     const isOld = world.has("expiring tokens") && world.loop.nowMs - atMs >= shortTokenTtlMs;
-    return isOld || world.had(["member start", "outage"], atMs);
+    return isOld || atMs <= this.#members.startedMs;
   }
 }

@@ -44,12 +44,10 @@ export class CheckedStream {
   /** Since when a watcher has had events outstanding. */
   readonly #dueSinceMs = new WeakMap<ModelWatcher, number>();
   #progressDueMs = Infinity;
-  /** When the client first stopped reading, and since when it has been reading again. */
-  #firstPauseMs = Infinity;
+  /** Since when the client has been reading without a pause. */
   #readingSinceMs = 0;
+  #hasPaused = false;
   #hasResponse = false;
-  /** Whether it has created a second watch, or cancelled one. */
-  #hasChanged = false;
 
   constructor(connection: SimulatedConnection, options: StreamOptions) {
     const { route, members, name, login, requiresLeader } = options;
@@ -66,7 +64,6 @@ export class CheckedStream {
   create(fields: Partial<etcdserverpb.WatchCreateRequest>): void {
     const { accounts, login } = this.#options;
     const request = WatchCreateRequest.create(fields);
-    this.#hasChanged ||= this.model.watchers.size > 0;
     this.creating.push({ request, mustBeRejected: accounts.mustBeRejected(login), sentMs: this.#nowMs });
     this.#log(`creates ${request.key} from ${request.startRevision}`);
     this.#call.send(WatchRequest.create({ createRequest: request }));
@@ -76,7 +73,6 @@ export class CheckedStream {
     const watcher = this.model.watchers.get(watchId);
     if (watcher === undefined || watcher.canceledMs !== undefined) return;
     watcher.canceledMs = this.#nowMs;
-    this.#hasChanged = true;
     // If a restore ends this watch first, the request applies to the one that is being created with its ID.
     for (const one of this.creating)
       if (watchId !== 0n && one.request.watchId === watchId) one.canceledMs = this.#nowMs;
@@ -91,7 +87,7 @@ export class CheckedStream {
   }
 
   setPaused(isPaused: boolean): void {
-    if (isPaused) this.#firstPauseMs = Math.min(this.#firstPauseMs, this.#nowMs);
+    this.#hasPaused ||= isPaused;
     this.#readingSinceMs = isPaused ? Infinity : Math.min(this.#readingSinceMs, this.#nowMs);
     this.#call.setPaused(isPaused);
   }
@@ -102,12 +98,10 @@ export class CheckedStream {
     if (cancels) this.#call.cancel();
   }
 
-  /** Call this often. A stream without a proxy stays at its member, so it may be late if that has failed. */
+  /** Call this often. */
   checkDelays(): void {
     const world = this.#world;
-    const { route, members, name } = this.#options;
-    const isLinkFull = world.has("large values") && world.plan.faults.includes("slow link");
-    if ((route.name === "direct" || isLinkFull) && world.had(["member"])) return;
+    const { members, name } = this.#options;
     const check = (what: string, dueMs = Infinity): void =>
       world.check(
         !world.isOverdue(Math.max(dueMs, this.#readingSinceMs)),
@@ -125,12 +119,7 @@ export class CheckedStream {
       const isDue = isStale || listEvents(watcher, members.revision).length > 0;
       if (isDue) check(`the events of watch ${id}`, this.#dueSinceMs.getOrInsert(watcher, this.#nowMs));
       check(`the cancellation of watch ${id}`, canceledMs);
-      if (request.progressNotify) {
-        check(
-          `a notification for watch ${id}`,
-          Math.max(watcher.servedMs, world.healthySinceMs) + 2 * progressNotifyMs,
-        );
-      }
+      if (request.progressNotify) check(`a notification for watch ${id}`, watcher.servedMs + 2 * progressNotifyMs);
     }
     check("a confirmation", this.creating[0]?.sentMs);
     check("progress", this.#progressDueMs);
@@ -171,12 +160,15 @@ export class CheckedStream {
     this.#countFailover("a creation", sentMs);
     if (canceled) {
       const isDuplicate = request.watchId !== 0n && cancelReason === etcdErrors.WatcherDuplicateId.message;
-      // A member that lags may not know the token yet.
-      const mayLag = this.#world.has("users") && this.#world.had(["slowness", "member"], login.atMs);
-      this.#check(isDuplicate || mayLag || accounts.mayBeRejected(login), "a valid watch is accepted", cancelReason);
+      const isValid = !isDuplicate && !accounts.mayBeRejected(login);
+      const isUnknown = cancelReason.endsWith(etcdErrors.InvalidAuthToken.message);
+      const isExcused = !isValid || this.#world.allows("a member that lags rejects a new token", isUnknown);
+      this.#check(isExcused, "a valid watch is accepted", cancelReason);
       if (mustBeRejected && login.user === "revoked") this.#count("watch rejected after a revocation");
     } else {
-      this.#check(!mustBeRejected, "a client gets only what its identity may", `user "${login.user}" has a watch`);
+      // A restore may have brought the permission back since the request.
+      const isPermitted = !mustBeRejected || !accounts.mustBeRejected(login);
+      this.#check(isPermitted, "a client gets only what its identity may", `user "${login.user}" has a watch`);
       this.model.onCreated(request, response);
       if (canceledMs !== undefined) this.model.watchers.get(response.watchId)!.canceledMs = canceledMs;
     }
@@ -196,38 +188,45 @@ export class CheckedStream {
     } else if (this.#options.members.histories.size > 1) {
       if (history !== [...this.#options.members.histories.values()].at(-1)) this.#count("watch ended by a restore");
     } else {
-      const isSlow =
-        world.has("large values") || world.had(["slowness", "member", "outage"]) || this.#firstPauseMs < Infinity;
-      const isCompacted = compactRevision >= nextRevision && (isSlow || request.startRevision > 0n);
-      this.#options.route.checkSurvival(
-        isCompacted,
-        `${this.#options.name}: watch ${watchId} at ${nextRevision} is compacted`,
-      );
+      const { route, name } = this.#options;
+      // A member may not have begun a replay that finds no events.
+      const isAtOldStart = nextRevision === Number(request.startRevision) && nextRevision < compactRevision;
+      const mayLag = request.startRevision > 0n || this.#hasPaused || world.has("large values") || !world.isCalm;
+      const isBehind = isAtOldStart || (mayLag && listEvents(watcher, compactRevision).length > 0);
+      const isExcused =
+        world.allows("a watch that is behind is compacted", isBehind) ||
+        (route.name === "direct"
+          ? world.allows("its own member has failed")
+          : world.allows("No member is available") || world.allows("A resumed watch is compacted"));
+      const detail = `${name}: watch ${watchId} at ${nextRevision} is compacted`;
+      route.checkSurvival(compactRevision >= nextRevision && isExcused, detail);
       this.#count("watch compacted");
     }
   }
 
-  /** docs/reference/proxies.md lists the cases in which a proxy ends a stream. */
   #onEnd(error: ClientError, isInsideMessage: boolean): void {
-    const world = this.#world;
-    const { route, accounts, login, name } = this.#options;
+    const { route, name } = this.#options;
     this.isOpen = false;
     this.#log(`ends: ${error.message}`);
-    // A slow reader learns of the end late.
-    const sinceMs = Math.min(this.#nowMs, this.#firstPauseMs);
-    if (world.had(["outage"], sinceMs) || route.isLeaderLoss(error, this.#hasResponse, sinceMs)) return;
-    const hasFailure = world.had(["member"], sinceMs);
-    // A member resets a stream if a compaction overtakes the large response that it is sending.
-    if (route.name === "direct" && (hasFailure || world.has("large values"))) return;
-    this.#check(error.code === Status.unavailable, "a stream ends with Unavailable", error.message);
+    const isExcused = route.isLeaderLoss(error, this.#hasResponse) || this.#mayEnd(error, isInsideMessage);
+    route.checkSurvival(isExcused, `${name} ends: ${error.message}`);
+  }
+
+  #mayEnd({ code }: ClientError, isInsideMessage: boolean): boolean {
+    const world = this.#world;
+    const { route, accounts, login } = this.#options;
     const isInsideFragments = this.model.fragments.length > 0;
-    const isSlow = this.#firstPauseMs < Infinity || world.has("large values", "small budget");
-    const mayMove = hasFailure || (route.name === "grpc" && (this.#hasChanged || isSlow));
-    if (hasFailure && isInsideFragments) this.#count("failover inside a fragmented response");
-    else if (hasFailure && (isInsideMessage || this.#afterLarge.size > 0))
-      this.#count("failover inside a large response");
-    else if (mayMove && accounts.mayBeRejected(login)) this.#count("moved watch rejected");
-    else route.checkSurvival(false, `${name} ends: ${error.message}`);
+    const isInside = isInsideFragments || isInsideMessage || this.#afterLarge.size > 0;
+    // A member ends a stream if a compaction overtakes the large response that it is sending to a slow client.
+    if (world.allows("a watch that is behind is compacted", isInside && this.#hasPaused)) return true;
+    if (route.name === "direct") return world.allows("its own member has failed");
+    if (world.allows("No member is available")) return true;
+    if (world.allows("A stream ends for lack of memory", this.#hasPaused)) return true;
+    if (code !== Status.unavailable) return false;
+    if (!world.allows("A stream ends inside a response", isInside))
+      return world.allows("A resumed watch is rejected", accounts.mayBeRejected(login));
+    this.#count(`failover inside a ${isInsideFragments ? "fragmented" : "large"} response`);
+    return true;
   }
 
   /** A response that a member's failure has delayed, but that arrives during it, comes from another member. */

@@ -121,6 +121,15 @@ export class SimulatedConnection implements StreamConnection {
     return { send, finish: () => stream.finish(), setPaused, cancel };
   }
 
+  /** Makes one attempt of a call. @throws {ClientError} */
+  unary<Request, Response>(method: StreamMethod<Request, Response>, request: Request, metadata: Metadata = []) {
+    return new Promise<Response>((onResponse, onEnd) => {
+      const call = this.call(method, metadata, { onResponse, onEnd });
+      call.send(request);
+      call.finish();
+    });
+  }
+
   async send({ path, message, metadata }: UnaryRequest, limit: CallLimit): Promise<Buffer> {
     if (limit.error !== undefined) throw limit.error;
     const leftMs = limit.deadlineMs - limit.deps.monotonicMs();

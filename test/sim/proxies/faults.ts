@@ -64,18 +64,17 @@ const causes: Record<Fault, (target: Target) => unknown> = {
 
 /** Causes one of the plan's faults, and resolves when all members run again. */
 export async function causeFault(world: World, members: Members, proxies: readonly SimulatedProxy[]): Promise<void> {
-  const { loop, random, plan, trace, count, incidents } = world;
+  const { loop, random, plan, trace, count } = world;
   const { machines, network } = members;
   const fault = pick(random, plan.faults);
   const watchers = members.countWatchers();
   const machine = chance(random, 500) ? machines[watchers.indexOf(Math.max(...watchers))]! : pick(random, machines);
   const nemesis = new Nemesis({ ...plan, loop, random, trace, count, machines, network, faultIntervalMs: 1_000 });
   const durationMs = between(random, [200, 10_000]);
-  members.faulty = faultClasses[fault] === "member" ? machine : undefined;
+  members.faulty = faultClasses[fault] === "member failure" ? machine : undefined;
   count(fault);
   trace.add(`fault: ${fault} ${members.faulty?.name ?? ""}`);
-  incidents.set(faultClasses[fault], Infinity);
-  world.healthySinceMs = loop.nowMs;
+  world.record(faultClasses[fault]);
   const lasting = causes[fault]({ world, members, proxy: pick(random, proxies), machine, nemesis, durationMs });
   await (lasting instanceof Promise ? lasting : loop.sleep(durationMs));
   trace.add("the fault ends");
@@ -83,5 +82,4 @@ export async function causeFault(world: World, members: Members, proxies: readon
   world.streams.conditions.clear();
   await members.startAll();
   members.faulty = undefined;
-  incidents.set(faultClasses[fault], loop.nowMs);
 }

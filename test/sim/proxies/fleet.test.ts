@@ -6,60 +6,9 @@ import { etcdErrors } from "../../../src/platform/base/index.ts";
 import { proxyLimits } from "../../../src/proxy/grpc/limits.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { healthyLink } from "../world/network.ts";
-import { Accounts } from "./accounts.ts";
-import { CheckedStream } from "./checked-stream.ts";
-import { Members, memberUrls } from "./members.ts";
-import type { Load } from "./plan.ts";
-import { SimulatedProxy } from "./proxy.ts";
+import { memberUrls } from "./members.ts";
 import { password, Route } from "./route.ts";
-import { World } from "./world.ts";
-
-async function startCluster(world: World) {
-  const members = new Members(world);
-  await members.startAll();
-  const admin = new Route(world, "direct", memberUrls);
-  const accounts = new Accounts(admin);
-  const streams: CheckedStream[] = [];
-  if (world.has("users")) await accounts.create();
-  return {
-    ...{ world, members, admin, accounts },
-    countWatchers: () => members.countWatchers().reduce((sum, count) => sum + count),
-    async addProxy(kind: "reverse" | "grpc", name: string = kind) {
-      const route = new Route(world, kind, [new SimulatedProxy(world, kind, name).url]);
-      await world.loop.sleep(500);
-      return route;
-    },
-    async watch(route: Route, keys: readonly string[], { startRevision = 0n, requiresLeader = false } = {}) {
-      const login = await accounts.logIn("reader");
-      const stream = new CheckedStream(await route.connect(), {
-        route,
-        members,
-        accounts,
-        login,
-        requiresLeader,
-        name: `watch${streams.length}`,
-      });
-      for (const key of keys) stream.create({ key: Buffer.from(key), startRevision });
-      streams.push(stream);
-      return stream;
-    },
-    /** Writes once a second. All streams must stay open and get their events. */
-    async write(seconds: number, value = "") {
-      for (let n = 0; n < seconds; n++) {
-        await admin.retry(() => admin.library.put("common", value));
-        await world.loop.sleep(1_000);
-        for (const stream of streams) stream.checkDelays();
-      }
-      assert.ok(streams.every(({ isOpen }) => isOpen));
-    },
-  };
-}
-
-async function simulate(loads: Load[], story: (site: Awaited<ReturnType<typeof startCluster>>) => Promise<void>) {
-  const world = new World(1, { plan: { loads, faults: [] } });
-  await world.run(async () => story(await startCluster(world)));
-  assert.ifError(world.error);
-}
+import { simulate } from "./scenario.ts";
 
 test("after a rolling restart, watches stay where they are, and new connections spread out as before", () =>
   simulate([], async ({ world, members, addProxy, watch, write }) => {
@@ -70,7 +19,7 @@ test("after a rolling restart, watches stay where they are, and new connections 
     const before = members.countWatchers();
     assert.ok(before.every((count) => count > 0));
     for (const machine of members.machines) {
-      world.note("member");
+      world.record("member failure");
       await members.stop(machine);
       await members.startAll();
       await write(8);
@@ -92,7 +41,7 @@ test("a watch whose token has expired stays where it is", () =>
     const first = await watch(route, ["common"]);
     await write(1);
     const preferred = members.countWatchers().indexOf(1);
-    world.note("member");
+    world.record("member failure");
     await members.stop(members.machines[preferred]!);
     await members.startAll();
     await write(100);
@@ -105,7 +54,7 @@ test("a quiet watch survives a compaction and a failover, and gets progress from
     await write(3);
     await admin.library.maintenance.compact(members.revision);
     await world.loop.sleep(1_000);
-    world.note("member");
+    world.record("member failure");
     await members.stop(members.machines[members.countWatchers().indexOf(2)]!);
     await world.loop.sleep(3_000);
     stream.requestProgress();
@@ -121,7 +70,7 @@ test("a resumed watch survives a compaction at exactly its next revision", () =>
     await write(1);
     const used = members.countWatchers().indexOf(1);
     const { library } = new Route(world, "direct", memberUrls.toSpliced(used, 1));
-    world.note("member");
+    world.record("member failure");
     world.streams.conditions.set(memberUrls[used]!, { isSilent: true });
     await library.maintenance.compact((await library.put("common", "")).revision);
     await world.loop.sleep(8_000);
@@ -177,7 +126,7 @@ test("gRPC proxy: a stream shares nothing while it has a watch of its own, and k
     assert.equal(countWatchers(), 2);
     first.cancel(1n);
     await write(7);
-    assert.equal(countWatchers(), 3);
+    assert.deepEqual([countWatchers(), first.model.watchers.size], [2, 1]);
   }));
 
 test("gRPC proxy: a stream that requires a leader survives an election in which it cancels its only shared watch", () =>
@@ -228,7 +177,7 @@ for (const kind of ["reverse", "grpc"] as const) {
       const established = open();
       established.renew();
       await world.loop.sleep(1_000);
-      world.note("outage");
+      world.record("outage");
       members.network.setConditions({ ...healthyLink, isCut: true });
       await world.loop.sleep(5_000);
       const later = open();

@@ -14,15 +14,13 @@ import { StateChecker } from "../cluster/state-checker.ts";
 import { Machine, type MachineDeps, type Running } from "../world/machine.ts";
 import { Network } from "../world/network.ts";
 import { Trace } from "../world/trace.ts";
-import { limitedWatchesMax, progressNotifyMs, shortTokenTtlMs } from "./plan.ts";
+import { fewStreamsMax, limitedWatchesMax, progressNotifyMs, shortTokenTtlMs } from "./plan.ts";
 import type { World } from "./world.ts";
 
 const numbers = [1, 2, 3];
 export const memberUrls = numbers.map((number) => `http://10.0.0.${number}:2379`);
 /** Members split a watch response at 512 KiB more than this. */
 const requestBytesMax = 200_000;
-/** A proxy leaves a member that has been worse than another for 1.5 s. It gets a report up to 300 ms late. */
-const unevenElectionMsMax = 1_200;
 const noLimits = { requestsPerSecond: undefined, bytesInFlight: undefined, watches: undefined, prefixes: new Map() };
 
 export function urlOf({ name }: Machine): string {
@@ -41,10 +39,10 @@ export class Members {
   faulty: Machine | undefined;
   /** The newest revision that any member has applied. */
   revision = 1;
+  /** When a member has last begun to serve. It does not know the tokens from before. */
+  startedMs = 0;
   readonly #world: World;
   #log = new LogChecker();
-  /** When the members without a fault last agreed on whether there is a leader. */
-  #agreedMs = 0;
 
   constructor(world: World) {
     const { loop, random, count, fail } = world;
@@ -57,7 +55,7 @@ export class Members {
       observe: (message) => void Promise.try(() => this.#log.observe(message)).catch(fail),
     });
     for (const number of numbers) this.#add(number);
-    this.#poll();
+    this.#sweep();
   }
 
   get terms(): number {
@@ -93,25 +91,9 @@ export class Members {
     await this.startAll();
   }
 
-  #poll(): void {
-    const { loop, streams, incidents } = this.#world;
-    streams.sweep();
-    const well = this.machines.flatMap((one) =>
-      one !== this.faulty && one.running?.isReady() ? one.running.member : [],
-    );
-    const hasQuorum = well.some(({ id }) => well.length >= 2 && well.every(({ raft }) => raft.leader === id));
-    const isDisturbed = incidents.get("slowness") === Infinity || this.#world.had(["outage"]);
-    if (!hasQuorum) this.#world.leaderlessMs = loop.nowMs;
-    if (!hasQuorum || isDisturbed) this.#world.healthySinceMs = loop.nowMs;
-    this.#noteUnevenElection(well.map(({ raft }) => raft.leader !== 0n));
-    loop.after(25, () => this.#poll());
-  }
-
-  /** A member that misses an election still reports its old leader. To a proxy, the others have then failed. */
-  #noteUnevenElection(hasLeader: readonly boolean[]): void {
-    const { nowMs } = this.#world.loop;
-    if (new Set(hasLeader).size < 2) this.#agreedMs = nowMs;
-    else if (nowMs - this.#agreedMs > unevenElectionMsMax) this.#world.note("member");
+  #sweep(): void {
+    this.#world.streams.sweep();
+    this.#world.loop.after(25, () => this.#sweep());
   }
 
   #add(number: number, join?: JoinedCluster): Machine {
@@ -175,7 +157,8 @@ export class Members {
     const budget = world.createBudget(clock, 256 << 20);
     const server = createClientServer({
       ...{ member, clock, metrics, budget, logger: world.createLogger(machine.name), turns: new Turns(clock) },
-      ...{ version: "3.7.4", receiveBytesMax: 1 << 20, concurrentStreamsMax: 1e5, keepalive: {}, warnUnaryMs: 1e9 },
+      ...{ version: "3.7.4", receiveBytesMax: 1 << 20, keepalive: {}, warnUnaryMs: 1e9 },
+      concurrentStreamsMax: world.has("few streams") ? fewStreamsMax : 1e5,
       ...{ grpcGatewayCertAuth: false, audit: undefined, traces: undefined },
       limits: world.has("user limits") ? new UserLimits({ member, clock }, { default: noLimits, users }) : undefined,
       // The faults of the cluster simulation stop a member without closing its port.
@@ -188,12 +171,12 @@ export class Members {
       return server.stop(300);
     };
     const onLoss = (): void => {
-      world.note("leader loss");
+      world.record("leader loss");
       unsubscribe();
       clock.soon(() => (unsubscribe = member.leadership.loss.onLoss(onLoss)));
     };
     let unsubscribe = member.leadership.loss.onLoss(onLoss);
-    if (this.ports.has(machine)) world.note("member start");
+    this.startedMs = world.loop.nowMs;
     this.ports.set(machine, { budget, close });
     world.streams.listeners.set(urlOf(machine), { process: incarnation, accept: server.accept });
   }

@@ -1,6 +1,7 @@
 import type { Random } from "../../../src/platform/base/index.ts";
 import { makePlan, type Plan } from "../cluster/plan.ts";
 import { chance, pick, pickSome } from "../world/dice.ts";
+import { type Cause, faultCauses } from "./exceptions.ts";
 
 /** Each kind of load, with the per mille of runs that have it. */
 const loadChances = {
@@ -19,6 +20,8 @@ const loadChances = {
   "revoked permissions": 300,
   "user limits": 700,
   "small budget": 250,
+  /** Members allow so few streams on a connection that proxies need further connections. */
+  "few streams": 250,
   restore: 100,
 } as const;
 export type Load = keyof typeof loadChances;
@@ -26,7 +29,7 @@ export type Load = keyof typeof loadChances;
 /**
  * What each fault may do to the clients of a proxy.
  * - `slowness`: delay them.
- * - `member`: fail what cannot continue at another member.
+ * - `member failure`: fail what cannot continue at another member.
  * - `outage`: fail anything.
  */
 export const faultClasses = {
@@ -35,18 +38,17 @@ export const faultClasses = {
   "all disks slow": "slowness",
   "all members paused": "slowness",
   "all links slow": "slowness",
-  "member crashes": "member",
-  "member stops": "member",
-  "member paused": "member",
-  "member cut off": "member",
-  "silent link": "member",
-  "slow link": "member",
-  "forgotten connections": "member",
+  "member crashes": "member failure",
+  "member stops": "member failure",
+  "member paused": "member failure",
+  "member cut off": "member failure",
+  "silent link": "member failure",
+  "slow link": "member failure",
+  "forgotten connections": "member failure",
   "proxy restarts": "outage",
   "faults of the cluster simulation": "outage",
-} as const;
+} as const satisfies Record<string, Cause>;
 export type Fault = keyof typeof faultClasses;
-export type FaultClass = (typeof faultClasses)[Fault];
 
 export interface ProxyPlan extends Plan {
   readonly loads: readonly Load[];
@@ -55,11 +57,12 @@ export interface ProxyPlan extends Plan {
 
 export const progressNotifyMs = 1_000;
 export const shortTokenTtlMs = 4_000;
+export const fewStreamsMax = 12;
 export const limitedWatchesMax = 5;
 
 /** A run has few kinds of faults, because a severe one would excuse the errors that a mild one must not cause. */
 export function makeProxyPlan(random: Random): ProxyPlan {
-  const severities = pick(random, [["slowness"], ["member"], ["slowness", "member", "outage"]]);
+  const severities = pick<readonly Cause[]>(random, [["slowness"], ["member failure"], faultCauses]);
   const faults = (Object.keys(faultClasses) as Fault[]).filter((fault) => severities.includes(faultClasses[fault]));
   return {
     ...makePlan(random),

@@ -12,13 +12,17 @@ import { Accounts } from "./accounts.ts";
 import { causeFault } from "./faults.ts";
 import { Contest } from "./lock-clients.ts";
 import { Members, memberUrls } from "./members.ts";
-import { holdStreams, useLibrary, writeLargeValues } from "./other-clients.ts";
+import { holdStreams, readInOrder, useLibrary, writeLargeValues } from "./other-clients.ts";
 import { SimulatedProxy } from "./proxy.ts";
 import { RecordedClient } from "./recorded-client.ts";
 import { Route } from "./route.ts";
 import { drawWatchKinds, runWatchProgram, watchBeyondLimit } from "./watch-clients.ts";
 import { World } from "./world.ts";
 
+/** The clients go on for this long after the faults have settled, and must see no error. */
+const calmMs = 20_000;
+/** It exceeds the deadline, within which the watches from before a restore must end. */
+const restoredCalmMs = 7_000;
 /** The time for everything after the faults. */
 const endingMsMax = 240_000;
 /** The time in which timeouts release what closed clients and proxies have left. */
@@ -31,8 +35,8 @@ export class ProxyRun {
   readonly #recorder: HistoryRecorder;
   #proxies: readonly SimulatedProxy[] = [];
   #routes: readonly Route[] = [];
-  #phase: "faults" | "recovery" | "over" = "faults";
-  /** The clients that end with the faults, and those that also go through a restore. */
+  #phase: "running" | "ending" | "over" = "running";
+  /** The clients that end with the calm phase, and those that also go through a restore. */
   readonly #clients: Promise<unknown>[] = [];
   readonly #lastingClients: Promise<unknown>[] = [];
 
@@ -68,7 +72,7 @@ export class ProxyRun {
     this.#proxies = [reverse, grpc];
     const direct = new Route(world, "direct", memberUrls);
     this.#routes = [direct, new Route(world, "reverse", [reverse.url]), new Route(world, "grpc", [grpc.url])];
-    const accounts = new Accounts(direct);
+    const accounts = new Accounts(direct, members);
     if (world.has("users")) await accounts.create();
     await loop.sleep(200);
     const backup = members.machines[0]!.disks.files.crashed({ unsynced: "kept" });
@@ -83,8 +87,11 @@ export class ProxyRun {
       await causeFault(world, members, this.#proxies);
       await world.pause(1_000, 9_000);
     }
+    world.isIdle = true;
+    await world.settle();
     world.isIdle = false;
-    this.#phase = "recovery";
+    await loop.sleep(calmMs);
+    this.#phase = "ending";
     await Promise.all(this.#clients);
     this.#checkHistory();
     if (world.has("restore")) await this.#restore(backup);
@@ -93,11 +100,11 @@ export class ProxyRun {
     await this.#checkCleanUp();
   }
 
-  readonly #areFaultsOver = (): boolean => this.#phase !== "faults";
+  readonly #isEnding = (): boolean => this.#phase !== "running";
 
   #start(run: (isOver: () => boolean) => Promise<unknown>, { followsRestores = false } = {}): void {
     if (followsRestores && this.#world.has("restore")) this.#lastingClients.push(run(() => this.#phase === "over"));
-    else this.#clients.push(run(this.#areFaultsOver));
+    else this.#clients.push(run(this.#isEnding));
   }
 
   #repeat(write: () => Promise<unknown>): void {
@@ -132,9 +139,11 @@ export class ProxyRun {
     const contest = new Contest(pick(world.random, ["/lock", "/election"] as const));
     for (const route of this.#routes) {
       this.#start((isOver) => useKeys(recorded("kv", route), isOver));
-      this.#start((isOver) => holdStreams({ route, members, accounts }, isOver));
+      const context = { route, members, accounts };
+      this.#start((isOver) => holdStreams(context, isOver));
+      this.#start((isOver) => readInOrder(context, isOver));
       if (world.has("leases")) this.#start((isOver) => useLeases(recorded("lease", route), isOver));
-      if (world.has("library")) this.#start((isOver) => useLibrary(route, isOver), { followsRestores: true });
+      if (world.has("library")) this.#start((isOver) => useLibrary(context, isOver), { followsRestores: true });
       if (world.has("locks")) this.#repeat(() => contest.runByRpc(route));
       if (world.has("locks", "library")) this.#repeat(() => contest.runByLibrary(route));
     }
@@ -163,14 +172,17 @@ export class ProxyRun {
   }
 
   async #restore(backup: MemoryDisk): Promise<void> {
-    const { loop, incidents, trace } = this.#world;
+    const { loop, trace } = this.#world;
     trace.add("fault: restore");
-    incidents.set("outage", Infinity);
+    this.#world.record("outage");
     await this.#members.restore(backup);
-    incidents.set("outage", loop.nowMs);
-    const untilMs = loop.nowMs + 15_000;
     const unchecked = { members: this.#members, recorder: new HistoryRecorder(() => loop.nowMs) };
-    await useKeys(new RecordedClient("restored", this.#routes[0]!, unchecked), () => loop.nowMs > untilMs);
+    let isOver = false;
+    const writer = useKeys(new RecordedClient("restored", this.#routes[0]!, unchecked), () => isOver);
+    await this.#world.settle();
+    await loop.sleep(restoredCalmMs);
+    isOver = true;
+    await writer;
   }
 
   async #checkCleanUp(): Promise<void> {

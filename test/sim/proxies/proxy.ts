@@ -43,7 +43,7 @@ export class SimulatedProxy {
   start(): void {
     const world = this.#world;
     this.process = world.startProcess();
-    this.budget = world.createBudget(this.process.clock, (world.has("small budget") ? 24 : 512) << 20);
+    this.budget = world.createBudget(this.process.clock, (world.has("small budget") ? 16 : 512) << 20);
     const server = this.#kind === "reverse" ? this.#startReverse() : this.#startGrpc();
     this.#server = server;
     world.streams.listeners.set(this.url, {
@@ -97,7 +97,7 @@ export class SimulatedProxy {
     const server = createGrpcServer({ clock, logger, onInternalError, budget, turns: new Turns(clock) });
     server.addService(
       allMethods({
-        ...{ ...deps, budget, metrics: new Metrics(), isOrdered: false, leasing: undefined, messages: undefined },
+        ...{ ...deps, budget, metrics: new Metrics(), leasing: undefined, messages: undefined },
         memberList: (forward) => memberListMethod(group, { ...deps, forward }),
       }),
     );

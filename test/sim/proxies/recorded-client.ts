@@ -28,6 +28,7 @@ export class RecordedClient extends Client {
   }
 
   override perform(request: Request): Promise<Outcome> {
+    if (request.kind === "compact") this.#route.world.record("compaction");
     return this.#recorder.record(this.name, request, () =>
       this.#send(request).catch((error: unknown): Outcome => {
         if (!(error instanceof ClientError)) throw error;

@@ -1,13 +1,14 @@
 import { Client, type StreamClientOptions } from "../../../src/client/core/index.ts";
 import { injectedDeps } from "../../../src/client/library/calls.ts";
 import { EtcdError, Client as Library } from "../../../src/client/library/index.ts";
-import { ClientError, notConnectedError } from "../../../src/client/policy/index.ts";
+import { ClientError, notConnectedError, Status } from "../../../src/client/policy/index.ts";
 import { etcdErrors } from "../../../src/platform/base/index.ts";
 import { pick } from "../world/dice.ts";
 import { SimulatedConnection } from "./connection.ts";
 import type { Process, World } from "./world.ts";
 
 export const password = "secret";
+const failureCodes: readonly number[] = [Status.unavailable, Status.deadlineExceeded, Status.internal];
 
 /** The clients that reach the cluster in one way: through one proxy, or directly. */
 export class Route {
@@ -68,15 +69,20 @@ export class Route {
     }
   }
 
-  /** A proxy may fail a call on its own account only if a member has failed. */
-  checkCallError(what: string, { message }: ClientError): void {
+  /** No call fails in the calm phase. Before, a proxy fails one on its own account only if a member has failed. */
+  checkCallError(what: string, { code, message }: ClientError): void {
+    const { world } = this;
     const isFromProxy = this.name !== "direct" && /^etcdproxy|RST_STREAM|no connection available|EOF/.test(message);
-    this.checkSurvival(!isFromProxy || this.world.had(["member", "outage"]), `${what}: ${message}`);
+    const isFailure = failureCodes.includes(code) || message === etcdErrors.RequestTooManyRequests.message;
+    world.check(!world.isCalm || !isFailure, "no call fails without a fault", `${this.name} ${what}: ${message}`);
+    const isExcused = !isFromProxy || world.allows("No member is available") || world.allows("A call fails");
+    this.checkSurvival(isExcused, `${what}: ${message}`);
   }
 
-  /** Whether a member itself would have ended a stream that requires a leader with this error. */
-  isLeaderLoss({ message }: ClientError, hasResponse: boolean, sinceMs?: number): boolean {
-    return message === etcdErrors.NoLeader.message && (!hasResponse || this.world.had(["leader loss"], sinceMs));
+  /** Whether a member would also have ended a stream that requires a leader. It rejects new ones in any election. */
+  isLeaderLoss({ message }: ClientError, hasResponse: boolean): boolean {
+    if (message !== etcdErrors.NoLeader.message) return false;
+    return (!hasResponse && !this.world.isCalm) || this.world.allows("a stream that requires a leader ends");
   }
 
   checkSurvival(isExcused: boolean, detail: string): void {

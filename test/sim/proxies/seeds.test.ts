@@ -7,7 +7,6 @@ import { passingRuns } from "../passing-runs.ts";
 
 const options = { hasProxies: true };
 const rareStates = [
-  "a new watch waits for its member to catch up",
   "failover inside a fragmented response",
   "failover inside a large response",
   "failover with a cancellation pending",
@@ -16,7 +15,7 @@ const rareStates = [
   "Lock or Campaign repeated",
   "moved a watch stream: changed watches",
   "moved a watch stream: identical watches",
-  "moved watch rejected",
+  "exception: A resumed watch is rejected",
   "watch compacted",
   "watch ended by a restore",
   "watch rejected after a revocation",

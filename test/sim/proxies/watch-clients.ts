@@ -75,6 +75,7 @@ export async function runWatchProgram(
       if (chance(random, 200)) stream.requestProgress();
       if (isSlow && chance(random, 80)) stream.setPaused(chance(random, 600));
       if (isThrottled) for (const isPaused of [false, true]) stream.setPaused(isPaused);
+      if (world.isSettling) stream.setPaused(false);
       stream.checkDelays();
       await world.pause(0, pick(random, [3, 600]));
     } while (stream.isOpen && !isOver() && !chance(random, watchers.size === 0 ? 100 : 5));

@@ -9,7 +9,8 @@ import { MachineClock } from "../world/machine-clock.ts";
 import { StreamNetwork } from "../world/stream-network.ts";
 import { Trace } from "../world/trace.ts";
 import { VirtualLoop } from "../world/virtual-loop.ts";
-import { type FaultClass, type Load, makeProxyPlan, type ProxyPlan } from "./plan.ts";
+import { type Cause, type Exception, exceptions, faultCauses } from "./exceptions.ts";
+import { type Load, makeProxyPlan, type ProxyPlan } from "./plan.ts";
 
 // Without Node's pool, small buffers are in V8's heap. `Buffer.copy` moves them out, and Node 26.15 aborts if that
 // causes a garbage collection within a fast API call.
@@ -17,18 +18,12 @@ setFlagsFromString("--no-turbo-fast-api-calls");
 
 export type Process = ReturnType<World["startProcess"]>;
 
-/** Besides the faults: a member has ended the streams that require a leader, or has started and lost its tokens. */
-type Incident = FaultClass | "leader loss" | "member start";
-
-/** For this long after an incident, timeouts may still expire because of it. */
-const aftermathMs = 8_000;
+/** The one deadline for calls, events and responses. It applies while the run is calm. */
 const serviceMsMax = 5_000;
-/** A probe gets time for the large requests before it, so only the liveness check finds that their member is silent. */
-const behindLargeWritesMsMax = 7_000;
-/** A write that is lost with its leader may wait for the request timeout of 7 s, as in upstream, before a retry. */
-const lostWriteMsMax = 8_000;
+/** It exceeds the longest timeout of a request, which is 9 s. */
+const settleMs = 12_000;
 
-/** What all parts of a run share: time, randomness, connections, and the record of what may excuse an error. */
+/** What all parts of a run share: time, randomness, connections, and the recorded causes of exceptions. */
 export class World {
   readonly loop = new VirtualLoop();
   readonly random: SeededRandom;
@@ -36,15 +31,13 @@ export class World {
   readonly trace: Trace;
   readonly streams: StreamNetwork;
   readonly counts = new Map<string, number>();
-  /** When each kind of incident has last ended; Infinity while one lasts. */
-  readonly incidents = new Map<Incident, number>();
-  /** Since when a quorum without faults has had a leader, and no further fault has begun. */
-  healthySinceMs = 0;
-  /** When the cluster last had no leader with a quorum. */
-  leaderlessMs = 0;
   /** Clients do not write meanwhile. */
   isIdle = false;
+  /** The faults are over, and all clients read, so that they learn of the errors before the calm phase. */
+  isSettling = false;
   error: unknown;
+  readonly #causes = new Set<Cause>();
+  #calmSinceMs = 0;
 
   constructor(seed: number, options: { print?: (line: string) => void; plan?: Partial<ProxyPlan> } = {}) {
     this.random = new SeededRandom(seed);
@@ -88,27 +81,39 @@ export class World {
     while (!holds()) await this.loop.sleep(50);
   }
 
-  note(incident: Incident): void {
-    this.incidents.set(incident, Math.max(this.loop.nowMs, this.incidents.get(incident) ?? 0));
+  record(cause: Cause): void {
+    this.#causes.add(cause);
   }
 
-  /** Whether one of these incidents can have had an effect at `sinceMs` or later. */
-  had(incidents: readonly Incident[], sinceMs = this.loop.nowMs): boolean {
-    return incidents.some((incident) => (this.incidents.get(incident) ?? -Infinity) + aftermathMs > sinceMs);
+  /** Whether the exception covers what has just happened. Every use is counted. */
+  allows(exception: Exception, applies = true): boolean {
+    const isAllowed = applies && exceptions[exception].some((cause) => this.#causes.has(cause));
+    if (isAllowed) this.count(`exception: ${exception}`);
+    return isAllowed;
   }
 
-  /** Whether something that has been due since this time is late, although the cluster could have served it. */
+  get isCalm(): boolean {
+    return !faultCauses.some((cause) => this.#causes.has(cause));
+  }
+
+  /** Waits once for the timeouts that the faults have started. After that, they excuse nothing. */
+  async settle(): Promise<void> {
+    this.isSettling = true;
+    await this.loop.sleep(settleMs);
+    this.trace.add("the calm phase begins");
+    for (const cause of [...faultCauses, "leader loss"] as const) this.#causes.delete(cause);
+    this.#calmSinceMs = this.loop.nowMs;
+    this.isSettling = false;
+  }
+
   isOverdue(sinceMs: number): boolean {
-    const limitMs = this.has("large values") && this.had(["member"]) ? behindLargeWritesMsMax : serviceMsMax;
-    return this.loop.nowMs - Math.max(sinceMs, this.healthySinceMs) > limitMs;
+    return this.isCalm && this.loop.nowMs - Math.max(sinceMs, this.#calmSinceMs) > serviceMsMax;
   }
 
-  async requireService<T>(what: string, work: Promise<T>, { isWrite = false } = {}): Promise<T> {
+  async requireService<T>(what: string, work: Promise<T>): Promise<T> {
     const sinceMs = this.loop.nowMs;
     const poll = (): void => {
-      const mayBeLost = isWrite && this.leaderlessMs > sinceMs && this.loop.nowMs < this.leaderlessMs + lostWriteMsMax;
-      const isInTime = mayBeLost || !this.isOverdue(sinceMs);
-      this.check(isInTime, "service within 5 s", `${what} has waited since ${sinceMs.toFixed()}`);
+      this.check(!this.isOverdue(sinceMs), "service within 5 s", `${what} has waited since ${sinceMs.toFixed()}`);
       timer = this.loop.after(100, poll);
     };
     let timer = this.loop.after(serviceMsMax, poll);
@@ -119,16 +124,16 @@ export class World {
     const log = (text: string, fields: LogFields = {}): void => this.trace.add(`${name}: ${text} ${inLine(fields)}`);
     const debug = (text: string, fields: LogFields = {}): void => {
       log(text, fields);
+      if (fields.reason === "slow client") this.record("slow client moved");
       this.count(fields.reason === undefined ? text : `${text}: ${fields.reason}`);
     };
     return { debug, info: log, warn: log, error: log };
   }
 
-  /** A process that sheds load may fail any call. */
   createBudget(clock: MachineClock, bytesMax: number): MemoryBudget {
     const onShed = (action: string): void => {
       this.count(action);
-      this.note("outage");
+      this.record("memory shed");
     };
     return new MemoryBudget({ bytesMax, clock, onShed });
   }
