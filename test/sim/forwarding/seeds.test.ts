@@ -8,10 +8,7 @@ import { rareStates } from "./forwarding-run.ts";
 const options = { isForwarding: true };
 
 test("the first seeds pass all checks, reach every rare state, and repeat exactly", async () => {
-  const reports = await passingRuns(
-    Array.from({ length: 100 }, (_, n) => n + 1),
-    options,
-  );
+  const reports = await passingRuns([...Array.from({ length: 100 }, (_, n) => n + 1), 213], options);
   assert.deepEqual(
     rareStates.filter((state) => !reports.some(({ faults }) => faults.has(state))),
     [],
@@ -22,7 +19,7 @@ test("the first seeds pass all checks, reach every rare state, and repeat exactl
 
 test("seeds that have failed before pass", async () => {
   await passingRuns(
-    [75_117_777, 345_160_312, 389_295_766, 410_183_637, 471_215_282, 600_896_313, 779_455_723, 786_408_399],
+    [1_126, 75_117_777, 345_160_312, 389_295_766, 410_183_637, 471_215_282, 600_896_313, 779_455_723, 786_408_399],
     options,
   );
 });

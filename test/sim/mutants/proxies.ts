@@ -81,6 +81,13 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
     replace: "dialer?.link(lane)",
     script: "test/sim/proxies/limits.test.ts",
   },
+  {
+    name: "an old stream that requires a leader does not wait for an election",
+    file: `${watch}/feed-connector.ts`,
+    find: "this.#searchingSinceMs = undefined;",
+    replace: "",
+    script: "test/sim/proxies/failover.test.ts",
+  },
 ];
 
 const scenarios = "test/sim/forwarding/scenarios.test.ts";

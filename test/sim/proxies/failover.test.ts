@@ -81,6 +81,22 @@ for (const kind of ["reverse", "grpc"] as const) {
       }));
   }
 
+  test(`${kind} proxy: a watch that requires a leader survives the election after the crash of its member`, () =>
+    simulate([], async (site) => {
+      const { world, members, addProxy, watch, write } = site;
+      const route = await addProxy(kind);
+      const { used } = await connectToFollower(site, route);
+      await watch(route, ["common"], { requiresLeader: true });
+      await write(5);
+      world.record("member failure");
+      members.network.setConditions({ ...healthyLink, isCut: true });
+      await world.until(() => members.machines.every(({ running }) => running!.member.raft.leader === 0n));
+      used.crash("process");
+      await world.loop.sleep(200);
+      members.network.setConditions(healthyLink);
+      await write(3);
+    }));
+
   for (const hasRevision of [true, false]) {
     const outcome = hasRevision ? "has the client's revision serves" : "lacks the client's revision does not serve";
     test(`${kind} proxy: without a quorum, a member that ${outcome} its serializable reads`, () =>

@@ -112,6 +112,8 @@ export class Handover implements MovableClient {
       return;
     }
     pool.logger.debug("moved a watch stream", { reason: "changed watches" });
+    // The shared feed's responses to these would no longer reach the client.
+    this.#client.finishCancels();
     to.add(this.#client, from, this.#placeholders);
     this.cancel();
     this.#client.onMoved(to);

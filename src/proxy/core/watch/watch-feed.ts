@@ -105,14 +105,15 @@ export class WatchFeed {
 
   /** Watchers that have had one watch on another feed get one here too: a new one, or that of their placeholder. */
   add(client: MovableClient, from?: WatchFeed, placeholders?: ReadonlyMap<Watcher, Watcher>): void {
-    const groups = Map.groupBy(client.listWatchers(), (watcher) => watcher.watch ?? watcher);
+    const groups = Map.groupBy(client.listWatchers(), (one) => placeholders?.get(one) ?? one.watch ?? one);
     from?.remove(client);
     // As after a failover, the header shows that the client's stream is open, even if it has no watch.
     if (from !== undefined && this.header.revision === 0) this.header = from.header;
     this.clients.add(client);
     for (const watchers of groups.values()) {
-      if (placeholders?.has(watchers[0]!) !== true) this.create(watchers);
-      else for (const watcher of watchers) this.#assign(watcher, placeholders.get(watcher)!.watch);
+      const placeholder = placeholders?.get(watchers[0]!);
+      if (placeholder === undefined) this.create(watchers);
+      else for (const watcher of watchers) this.#assign(watcher, placeholder.watch);
     }
   }
 
