@@ -22,7 +22,7 @@ import { renewTogether } from "./support/renew-together.ts";
 import { startSubProgram } from "./support/sub-program.ts";
 import { WatchingClient } from "./support/watching.ts";
 
-const { Put, Range } = services["etcdserverpb.KV"];
+const { Compact, Put, Range } = services["etcdserverpb.KV"];
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { RoleRevokePermission } = services["etcdserverpb.Auth"];
 const { Lock } = services["v3lockpb.Lock"];
@@ -77,6 +77,19 @@ test("a serializable read is served from the cache until the key changes", async
   assert.equal(await version(true), 2);
   assert.equal(await version(false), 2);
   assert.equal(await hits(), 1);
+});
+
+test("the cache serves nothing older than a linearizable read, and nothing that was compacted", async (t) => {
+  const { client, direct } = await setUp(t);
+  const version = async (fields: Partial<etcdserverpb.RangeRequest>) =>
+    (await client.request(Range, RangeRequest.create({ key: Buffer.from("a"), ...fields }))).kvs[0]?.version;
+  await direct.request(Put, put("a"));
+  assert.equal(await version({ serializable: true }), 1);
+  await direct.request(Put, put("a"));
+  assert.deepEqual([await version({}), await version({ serializable: true })], [2, 2]);
+  assert.equal(await version({ serializable: true, revision: 2 }), 1);
+  await client.request(Compact, Compact.request.create({ revision: 3 }));
+  await assert.rejects(version({ serializable: true, revision: 2 }), /compacted/);
 });
 
 test("locks and elections invalidate the cache", async (t) => {

@@ -27,6 +27,7 @@ export const proxyExceptions = {
 const memberExceptions = {
   "its own member has failed": ["member failure", "outage"],
   "a stream that requires a leader ends": ["leader loss"],
+  "a new stream that requires a leader is rejected": faultCauses,
   "a member that lags rejects a new token": faultCauses,
   "a lease expires": ["slowness", "outage"],
   "a watch that is behind is compacted": ["compaction"],

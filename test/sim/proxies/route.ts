@@ -82,7 +82,10 @@ export class Route {
   /** Whether a member would also have ended a stream that requires a leader. It rejects new ones in any election. */
   isLeaderLoss({ message }: ClientError, hasResponse: boolean): boolean {
     if (message !== etcdErrors.NoLeader.message) return false;
-    return (!hasResponse && !this.world.isCalm) || this.world.allows("a stream that requires a leader ends");
+    return (
+      this.world.allows("a new stream that requires a leader is rejected", !hasResponse) ||
+      this.world.allows("a stream that requires a leader ends")
+    );
   }
 
   checkSurvival(isExcused: boolean, detail: string): void {
