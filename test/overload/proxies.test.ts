@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import type { CallError, EtcdClient } from "../support/etcd-client.ts";
+import { getText } from "../support/get-text.ts";
 import { connectHttp2, framed, openGrpc } from "../support/raw-grpc.ts";
 import { budgetBytes, startWithSmallBudget } from "./small-budget.ts";
 
@@ -77,8 +78,34 @@ for (const kind of ["reverse", "gRPC"] as const) {
   });
 }
 
-test("a gRPC proxy joins the events of a revision, and fails the watch if they exceed its memory", async (t) => {
-  const { client } = await startWithSmallBudget(t, "gRPC");
+test("a gRPC proxy gives a response that exceeds its budget to each watcher that has shared the watch", async (t) => {
+  const { client, endpoint } = await startWithSmallBudget(t, "gRPC");
+  await fill(client, 20);
+  const createRequest = WatchCreateRequest.create({ ...all, prevKv: true });
+  const received: string[] = [];
+  for (const name of ["a", "b"]) {
+    const stream = client.stream(Watch).on("error", ({ message }) => received.push(message));
+    t.after(() => stream.cancel());
+    stream.on(
+      "data",
+      ({ watchId, events }) => events.length > 0 && received.push(`${name}${watchId} ${events.length}`),
+    );
+    for (let n = 0; n < 2; n++) stream.write(WatchRequest.create({ createRequest }));
+  }
+  await eventually("the watchers share one watch", async () =>
+    /^etcd_grpc_proxy_watchers_coalescing_total 3$/m.test((await getText(`http://${endpoint}/proxy/metrics`))!.body),
+  );
+  await client.request(DeleteRange, DeleteRangeRequest.create(all));
+  await eventually("the deletions arrive", async () => received.length >= 4);
+  await client.request(Put, PutRequest.create({ key: all.key }));
+  await eventually("the put arrives", async () => received.length >= 8);
+  const counts = (watcher: string) =>
+    received.filter((line) => line.startsWith(watcher)).map((line) => Number(line.split(" ")[1]));
+  for (const watcher of ["a0", "a1", "b0", "b1"]) assert.deepEqual(counts(watcher), [20, 1], `${received}`);
+});
+
+test("with a namespace, a gRPC proxy fails a watch whose events of one revision exceed its memory", async (t) => {
+  const { client } = await startWithSmallBudget(t, "gRPC", ["--namespace=/app/"]);
   const deleteAll = async () => (await client.request(DeleteRange, DeleteRangeRequest.create(all))).header!.revision;
   await fill(client, 4);
   const joined = await firstEvents(client, await deleteAll());

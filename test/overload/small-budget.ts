@@ -6,13 +6,12 @@ import { getText } from "../support/get-text.ts";
 import { TestServer } from "../support/server.ts";
 
 export const budgetBytes: number = 16 * 2 ** 20;
-const flags = [`--client-memory-bytes=${budgetBytes}`];
 
 type Kind = "member" | "reverse" | "gRPC";
 
 /** Starts a member with a small memory budget, or such a proxy in front of an ordinary member. */
-export async function startWithSmallBudget(t: TestContext, kind: Kind) {
-  const endpoint = await startProgram(t, kind);
+export async function startWithSmallBudget(t: TestContext, kind: Kind, moreFlags: readonly string[] = []) {
+  const endpoint = await startProgram(t, kind, [`--client-memory-bytes=${budgetBytes}`, ...moreFlags]);
   const client = new EtcdClient(endpoint);
   t.after(() => client.close());
   /** The sum of the series whose names begin like this. */
@@ -24,7 +23,7 @@ export async function startWithSmallBudget(t: TestContext, kind: Kind) {
   return { client, endpoint, metric };
 }
 
-async function startProgram(t: TestContext, kind: Kind): Promise<string> {
+async function startProgram(t: TestContext, kind: Kind, flags: string[]): Promise<string> {
   if (kind === "reverse") return (await startProxiedServer(t, "appliance", { proxyArgs: flags })).proxy.endpoint;
   if (kind === "gRPC") return (await startProxiedMember(t, flags)).address;
   const member = await TestServer.start("appliance", flags);

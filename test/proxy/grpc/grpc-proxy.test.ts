@@ -87,9 +87,9 @@ test("the cache serves nothing older than a linearizable read, and nothing that 
   assert.equal(await version({ serializable: true }), 1);
   await direct.request(Put, put("a"));
   assert.deepEqual([await version({}), await version({ serializable: true })], [2, 2]);
-  assert.equal(await version({ serializable: true, revision: 2 }), 1);
-  await client.request(Compact, Compact.request.create({ revision: 3 }));
-  await assert.rejects(version({ serializable: true, revision: 2 }), /compacted/);
+  assert.equal(await version({ serializable: true, revision: 2n }), 1);
+  await client.request(Compact, Compact.request.create({ revision: 3n }));
+  await assert.rejects(version({ serializable: true, revision: 2n }), /compacted/);
 });
 
 test("locks and elections invalidate the cache", async (t) => {

@@ -142,7 +142,8 @@ class ClientWatches implements MovableClient {
 
   /** A shared feed does not wait for one client. One that falls too far behind gets the events from a new feed. */
   onEvents(watcher: Watcher, events: Events): void {
-    if (this.#feed.clients.size > 1 && !this.#canQueue(events.after.length)) this.#replayAlone();
+    if (this.#feed.clients.size > 1 && !this.isInsideResponse && !this.#canQueue(events.after.length))
+      this.replayAlone();
     else {
       this.#output.send([events.before, watcher.idField!, events.after]);
       this.onSent(watcher, events);
@@ -399,7 +400,7 @@ class ClientWatches implements MovableClient {
   }
 
   /** The watches start again at their positions, as those of a slow client do within a member. */
-  #replayAlone(): void {
+  replayAlone(): void {
     this.#deps.pool.logger.debug("moved a watch stream", { reason: "slow client" });
     this.finishCancels();
     const feed = this.#openFeed();

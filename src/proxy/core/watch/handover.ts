@@ -82,6 +82,7 @@ export class Handover implements MovableClient {
   onEvents(): void {}
   onSent(): void {}
   onMoved(): void {}
+  replayAlone(): void {}
   finishCancels(): void {}
   readonly onLarge = (): void => this.fail();
   readonly onReverted = (): void => this.fail();

@@ -18,8 +18,6 @@ export type WatchLayer = (request: CreateRequest, memory: Reservation) => Layere
 
 interface LayeredWatch {
   readonly request: CreateRequest;
-  /** Whether the response with this start needs no conversion. */
-  keeps(head: Events): boolean;
   /** Converts a response with events. It returns undefined to hold them back, and an error to end the stream. */
   convert(message: Buffer): Buffer | StatusError | undefined;
   close(): void;
@@ -28,9 +26,10 @@ interface LayeredWatch {
 /** A response with events, of which only the start has been read. The rest is discarded unless a function is called. */
 export interface LargeResponse {
   readonly head: Events;
+  readonly length: number;
   readonly pass: MemberStream["passLarge"];
-  /** Waits for memory, and delivers it to `onEvents`. Undefined if it is too large for that. */
-  readonly read: (() => void) | undefined;
+  /** Waits for memory, and delivers it to `onEvents`. */
+  read(): void;
 }
 
 interface MemberWatchesOptions<Owner> {
@@ -74,16 +73,15 @@ export class MemberWatches<Owner> {
 
   constructor(link: MemberLink, options: MemberWatchesOptions<Owner>) {
     this.#options = options;
-    const wholeBytesMax = options.layer === undefined ? streamLimits.watchResponseBytesMax : Number.POSITIVE_INFINITY;
     this.stream = new MemberStream(link, {
       path: Watch.path,
       session: options.session,
       metadata: options.metadata,
       memory: options.memory,
       use: { kind: "stream", onStall: "move", requestBytes: 0 },
-      wholeBytesMax,
+      wholeBytesMax: streamLimits.watchResponseBytesMax,
       onMessage: (message) => this.#onMessage(message),
-      onLarge: (start, length) => this.#onLarge(start, length <= wholeBytesMax),
+      onLarge: (start, length) => this.#onLarge(start, length),
       onEnd: (failure) => this.#end(failure),
       onDrain: () => options.onDrain?.(),
     });
@@ -140,21 +138,21 @@ export class MemberWatches<Owner> {
     this.stream.link.monitor.noteProgress();
     const watch = this.#byId.get(events.watchId);
     if (watch === undefined) return;
-    const converted = watch.layered?.keeps(events) === false ? watch.layered.convert(message) : message;
+    const converted = watch.layered === undefined ? message : watch.layered.convert(message);
     if (converted instanceof StatusError)
       this.#end({ kind: "status", code: converted.code, message: converted.message });
     else if (converted !== undefined)
       this.#options.onEvents(watch.owner, converted === message ? events : readEvents(converted)!);
   }
 
-  #onLarge(start: Buffer, mayRead: boolean): void {
+  #onLarge(start: Buffer, length: number): void {
     const head = readEvents(start, true)!;
     const watch = this.#byId.get(head.watchId);
     const read = (): void => this.stream.readLarge(start);
     const pass: LargeResponse["pass"] = (...args) => this.stream.passLarge(...args);
     this.stream.link.monitor.noteProgress();
-    if (watch?.layered?.keeps(head) === false) read();
-    else if (watch !== undefined) this.#options.onLarge(watch.owner, { head, pass, read: mayRead ? read : undefined });
+    if (watch?.layered !== undefined) read();
+    else if (watch !== undefined) this.#options.onLarge(watch.owner, { head, length, pass, read });
   }
 
   #onControl(response: Response): void {

@@ -36,6 +36,8 @@ export interface FeedSharing {
   readonly memory: Reservation;
   /** The backlog beyond which a client has to leave a shared feed. */
   readonly backlogBytesMax: number;
+  /** A shared response is held as a whole. Its watchers get a larger one separately, in pieces. */
+  readonly responseBytesMax: number;
   /** The watch has been confirmed, or has advanced, with this many events. */
   onAdvanced(watch: FeedWatch, count: number): void;
   /** The watch is being cancelled, or is gone. */
@@ -250,18 +252,31 @@ export class WatchFeed {
     this.sharing?.onAdvanced(watch, events.count);
   }
 
+  #onLarge(watch: FeedWatch, large: LargeResponse): void {
+    if (this.#readsWhole(watch, large.length)) large.read();
+    else {
+      this.#unshare(watch);
+      if (watch.watchers.size > 0) this.#pass(watch, large);
+    }
+  }
+
+  /** Only a whole response can be copied to several watchers, or have a repeated revision cut out of it. */
+  #readsWhole({ watchers, position }: FeedWatch, length: number): boolean {
+    const { clientRevision, allowsFragments } = watchers.values().next().value!;
+    const isSmall = length <= streamLimits.watchResponseBytesMax;
+    if (watchers.size === 1 && this.clients.size === 1) return isSmall && position.nextRevision < clientRevision;
+    // A stream cannot leave its feed between fragments.
+    return isSmall || allowsFragments || (length <= this.sharing!.responseBytesMax && !this.memory.isShort);
+  }
+
   /**
    * The message passes unread at the client's pace, and so needs no memory. A waiting stream would hold its window, and
-   * many of them could fill the budget. Only a feed that nobody shares gets messages that are too large to read.
+   * many of them could fill the budget.
    */
-  #onLarge(watch: FeedWatch, { head, pass, read }: LargeResponse): void {
+  #pass(watch: FeedWatch, { head, pass }: LargeResponse): void {
     const [watcher] = [...watch.watchers] as [Watcher];
     const { client, clientRevision, idField } = watcher;
     const mayRepeat = watch.position.nextRevision < clientRevision;
-    if (read !== undefined && (mayRepeat || watch.watchers.size > 1 || this.clients.size > 1)) {
-      read();
-      return;
-    }
     if (mayRepeat && !client.isInsideResponse) {
       // It may begin with the repeated revision, which cannot be cut out of it. The header shows if it has no other.
       client.finishCancels();
@@ -278,6 +293,12 @@ export class WatchFeed {
     };
     const observer = { onPiece: (piece: Buffer) => scanner.push(piece), onComplete };
     client.onLarge(pass(Buffer.concat([head.before, idField!, head.after]), observer));
+  }
+
+  /** Leaves the watch at most one watcher, whose client has room and is alone on this feed. The others replay. */
+  #unshare({ watchers }: FeedWatch): void {
+    for (const { client } of watchers) if (this.clients.size > 1 || this.isPaused) client.replayAlone();
+    for (const watcher of [...watchers].slice(1)) this.create([watcher]);
   }
 
   #onNotification(watch: FeedWatch, response: Response): void {

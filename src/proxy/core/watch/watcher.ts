@@ -26,6 +26,8 @@ export interface FeedClient {
   onEvents(watcher: Watcher, events: Events): void;
   /** `onSent` follows when the client has read the message. */
   onLarge(message: LargeMessage): void;
+  /** Moves its watchers from a shared feed to a new one. */
+  replayAlone(): void;
   onSent(watcher: Watcher, events: Pick<Events, "lastRevision" | "isFragment">): void;
   /** A progress notification or a cancellation. */
   onNotice(watcher: Watcher, response: Response): void;

@@ -59,7 +59,8 @@ export function allMethods(deps: ServiceDeps): ServerMethod[] {
     ...deps,
     metrics: { hit: () => hits.inc(), missed: () => misses.inc(), holds: (entries) => held.set(entries) },
   });
-  const layer = watchLayer({ namespace, revisionBytesMax: budget.fullBytes * proxyLimits.revisionShare });
+  const revisionBytesMax = budget.fullBytes * proxyLimits.revisionShare;
+  const layer = namespace.isWhole ? undefined : watchLayer({ namespace, revisionBytesMax });
   const renewals = keepAliveMethod({ pool, identify, intervalMs: proxyLimits.renewalIntervalMs });
   const share = shareWatches({
     pool,

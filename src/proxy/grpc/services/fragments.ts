@@ -5,8 +5,8 @@ import { proxyLimits } from "../limits.ts";
 type WatchResponse = etcdserverpb.WatchResponse;
 
 /**
- * Joins the fragments of a watch response. The proxy always requests fragments, because it could not reject an
- * unfragmented message that is too large for its memory.
+ * Joins the fragments of a watch response. With a namespace, the proxy requests fragments, because it could not convert
+ * an unfragmented message that is too large for its memory.
  */
 export class Fragments {
   readonly #bytesMax: number;
@@ -22,14 +22,14 @@ export class Fragments {
    * Buffers a fragment.
    * @param memory - the reservation of one watcher, which is charged for the buffered events
    * @returns all events after the last fragment. Before that, complete revisions are returned early if the buffer
-   *   exceeds its limit, and "too large" means that a single revision exceeds it.
+   *   exceeds its limit or memory is short, and "too large" means that a single revision exceeds it.
    */
   add(response: WatchResponse, memory: Reservation): readonly mvccpb.Event[] | "too large" {
     for (const event of response.events) this.#events.push(event);
     this.#bytes += countBytes(response.events);
     if (!response.fragment) return this.clear();
     let complete: mvccpb.Event[] = [];
-    if (this.#bytes > this.#bytesMax) {
+    if (this.#bytes > this.#bytesMax || memory.isShort) {
       const revision = this.#events.at(-1)?.kv?.modRevision;
       complete = this.#events.splice(
         0,

@@ -13,7 +13,7 @@ interface LayerDeps {
   readonly revisionBytesMax: number;
 }
 
-/** Puts watches into the namespace, and joins the fragments that their clients have not asked for. */
+/** Puts watches into the namespace. That needs whole events, so it requests fragments and joins them if necessary. */
 export function watchLayer({ namespace, revisionBytesMax }: LayerDeps): WatchLayer {
   const show = (kv: mvccpb.KeyValue | undefined) => kv && { ...kv, key: namespace.shown(kv.key) };
   return (request, memory) => {
@@ -22,7 +22,6 @@ export function watchLayer({ namespace, revisionBytesMax }: LayerDeps): WatchLay
     return {
       request: { ...request, key, rangeEnd, fragment: true },
       close: () => void fragments?.clear(),
-      keeps: ({ isFragment }) => namespace.isWhole && fragments === undefined && (request.fragment || !isFragment),
       convert(message) {
         const response = WatchResponse.decode(message);
         if (response.fragment && !request.fragment) fragments ??= new Fragments(revisionBytesMax);
