@@ -103,9 +103,9 @@ export class RouteRun {
   /** Large responses can take longer than `drainMs` on a link. Only a transfer that goes on extends the run. */
   async #finishTransfers(): Promise<void> {
     const clients = [...this.clients.values()];
-    const countBytes = (): number => clients.reduce((sum, { receivedBytes }) => sum + receivedBytes, 0);
-    for (let before = 0; countBytes() - before > 100_000 && clients.some(({ isWaiting }) => isWaiting); ) {
-      before = countBytes();
+    const { streams } = this.world;
+    for (let before = 0; streams.sentBytes - before > 100_000 && clients.some(({ isWaiting }) => isWaiting); ) {
+      before = streams.sentBytes;
       await this.world.loop.sleep(drainMs);
     }
   }

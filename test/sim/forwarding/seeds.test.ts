@@ -20,8 +20,8 @@ test("the first seeds pass all checks, reach every rare state, and repeat exactl
 test("seeds that have failed before pass", async () => {
   await passingRuns(
     [
-      1_126, 75_117_777, 157_890_012, 345_160_312, 389_295_766, 410_183_637, 471_215_282, 600_896_313, 779_455_723,
-      786_408_399,
+      1_126, 75_117_777, 157_890_012, 157_890_286, 345_160_312, 389_295_766, 410_183_637, 471_215_282, 600_896_313,
+      779_455_723, 786_408_399,
     ],
     options,
   );

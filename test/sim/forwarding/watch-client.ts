@@ -73,10 +73,6 @@ export class WatchClient {
     return this.isOpen && this.transcript.waits.values().some(({ cameMs }) => cameMs === undefined);
   }
 
-  get receivedBytes(): number {
-    return this.#deps.connection.receivedBytes;
-  }
-
   async send(request: Request): Promise<void> {
     if (request.kind === "create") await this.#create(request);
     else if (request.kind === "cancel") this.#cancel(request.nth);

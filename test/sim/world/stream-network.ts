@@ -25,6 +25,7 @@ const sendBufferBytes = 256 << 10;
 
 /** TCP between clients, proxies and the members' client ports. */
 export class StreamNetwork {
+  sentBytes = 0;
   readonly listeners = new Map<string, Listener>();
   readonly conditions = new Map<string, PathConditions>();
   /** Each open socket, with its process and a function that resets the other end. */
@@ -86,6 +87,7 @@ export class StreamNetwork {
       const earliestMs = loop.nowMs + delayMs + between(this.#random, [0.05, 2]);
       const dueMs = Math.max(earliestMs, queue.last?.dueMs ?? 0) + bytes / bytesPerMs;
       queuedBytes += bytes;
+      this.sentBytes += bytes;
       queue.push({ dueMs, item });
       if (queue.length === 1) peer.process.after(dueMs - loop.nowMs, deliver);
     };
