@@ -15,7 +15,7 @@ export const proxyLimits = {
   runtimeBytes: 64 * mib,
   /** The memory overhead of a decoded event, excluding its message. */
   eventBytes: 600,
-  /** The share of the memory budget for the events of one revision in a namespace, which are then encoded again. */
+  /** The share of the memory budget for one shared response, or for the events of one revision in a namespace. */
   revisionShare: 1 / 3,
   /** A stream with more different watches is not shared. When it leaves the others, each is created again. */
   sharedWatchesMax: 16,

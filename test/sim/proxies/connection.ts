@@ -32,6 +32,7 @@ export interface RawCall<Request> {
 
 export class SimulatedConnection implements StreamConnection {
   readonly endpoint: string;
+  receivedBytes = 0;
   readonly #socket: Duplex;
   readonly #http2: Http2ClientConnection;
   readonly #ready = Promise.withResolvers<SimulatedConnection>();
@@ -44,7 +45,7 @@ export class SimulatedConnection implements StreamConnection {
 
   private constructor({ clock, onInternalError }: Process, url: string, socket: Duplex) {
     this.endpoint = url;
-    this.#socket = socket;
+    this.#socket = socket.on("data", (chunk) => (this.receivedBytes += chunk.length));
     this.#http2 = new Http2ClientConnection(socket, {
       ...{ clock, limits, onInternalError },
       onReady: () => this.#ready.resolve(this),

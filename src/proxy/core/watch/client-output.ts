@@ -39,7 +39,8 @@ export class ClientOutput {
       this.#charge(this.#bytes + entryBytes + (buffers.has(buffer) ? 0 : buffer.byteLength));
       buffers.add(buffer);
     } else if (!this.#call.sendEncoded(pieces)) {
-      this.#backlog = { queue: new Queue(), buffers: new Set() };
+      // The call is already charged for this buffer.
+      this.#backlog = { queue: new Queue(), buffers: new Set([pieces.at(-1)!.buffer]) };
       this.#onChange();
     }
   }

@@ -34,8 +34,10 @@ export interface FeedStart {
 export interface FeedSharing {
   /** Replaces the reservation of the first client, which may leave before the others. */
   readonly memory: Reservation;
-  /** The backlog, or the size of one response, beyond which a client has to leave a shared feed. */
+  /** The backlog beyond which a client has to leave a shared feed. */
   readonly backlogBytesMax: number;
+  /** A shared response is held as a whole. Its watchers get a larger one separately, in pieces. */
+  readonly responseBytesMax: number;
   /** The watch has been confirmed, or has advanced, with this many events. */
   onAdvanced(watch: FeedWatch, count: number): void;
   /** The watch is being cancelled, or is gone. */
@@ -264,7 +266,7 @@ export class WatchFeed {
     const isSmall = length <= streamLimits.watchResponseBytesMax;
     if (watchers.size === 1 && this.clients.size === 1) return isSmall && position.nextRevision < clientRevision;
     // A stream cannot leave its feed between fragments.
-    return isSmall || allowsFragments || (length <= this.sharing!.backlogBytesMax && !this.memory.isShort);
+    return isSmall || allowsFragments || (length <= this.sharing!.responseBytesMax && !this.memory.isShort);
   }
 
   /**

@@ -36,6 +36,7 @@ export function shareWatches(deps: SharingDeps): (feed: WatchFeed, start: FeedSt
 class SharedWatches implements FeedSharing {
   readonly memory: Reservation;
   readonly backlogBytesMax: number;
+  readonly responseBytesMax: number;
   readonly #feed: WatchFeed;
   /** `targets` has the feed that others should join, by the hash of its identity and watches. */
   readonly #deps: SharingDeps & { readonly targets: Map<string, SharedWatches> };
@@ -53,6 +54,7 @@ class SharedWatches implements FeedSharing {
     const drop = (): void => feed.fail(new StatusError(StatusCode.unavailable, shedText));
     this.memory = start.memory.account.reserve({ drop }, "watches");
     this.backlogBytesMax = Math.min(sharedBacklogBytesMax, deps.budgetBytes * sharedBacklogShare);
+    this.responseBytesMax = deps.budgetBytes * proxyLimits.revisionShare;
     this.#feed = feed;
     this.#deps = deps;
     if (start.isReplacement) this.onPaused();
