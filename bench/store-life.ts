@@ -67,7 +67,7 @@ async function measureCost(server: Server, work: () => Promise<Partial<LoadResul
 
 /** The server's usage after all its background work is done. */
 async function whenIdle(server: Server): Promise<Omit<Measured, "value">> {
-  for (let before = server.usage(); ; ) {
+  for (let before = server.usage(); ;) {
     await new Promise((resolve) => setTimeout(resolve, idleLookMs));
     const now = server.usage();
     if (now.cpuSeconds - before.cpuSeconds < (idleShare * idleLookMs) / 1000) return now;

@@ -69,7 +69,7 @@ async function putAll(store: Store, backend: Backend): Promise<number> {
   for (let at = 0; at < valueBytes; at++) value[at] = 33 + ((at * 31) % 90);
   let commit = Promise.resolve();
   let putMs = 0;
-  for (let n = 0; n < keys; ) {
+  for (let n = 0; n < keys;) {
     const startMs = threadCpuMs();
     for (const end = Math.min(keys, n + commitEveryPuts); n < end; n++) {
       const txn = store.write();

@@ -47,7 +47,7 @@ export async function largeDelete(cluster: Cluster): Promise<LargeDelete> {
     .unary(KV.DeleteRange, DeleteRangeRequest.create(everything), { timeoutMs })
     .catch(() => undefined);
   const waits: number[] = [];
-  for (let left = 1; left > 0; ) {
+  for (let left = 1; left > 0;) {
     const askedMs = performance.now();
     left = Number((await reader.unary(KV.Range, any, { timeoutMs })).count);
     waits.push(performance.now() - askedMs);

@@ -34,7 +34,7 @@ function read(fields: Partial<etcdserverpb.RangeRequest>, options?: { writes: bo
 function readPages(sortOrder: etcdserverpb.RangeRequest["sortOrder"]): Pattern {
   return async (session) => {
     const request = { ...all, sortOrder, limit: 500n, revision: BigInt(session.keys + 1) };
-    for (let count = 0; ; ) {
+    for (let count = 0; ;) {
       const { kvs, more } = await session.call(KV.Range, request);
       count += kvs.length;
       assert.equal(more, count < session.keys);

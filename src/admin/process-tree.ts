@@ -29,7 +29,7 @@ export class ProcessTree {
   /** Repeats the search, because a process may have forked just before it was killed. */
   kill(): void {
     const killed = new Set<number>();
-    for (let isNew = true; isNew; ) {
+    for (let isNew = true; isNew;) {
       isNew = false;
       for (const pid of this.#list()) {
         if (!killed.has(pid) && send(pid, "SIGKILL")) isNew = true;

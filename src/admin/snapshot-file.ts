@@ -93,7 +93,7 @@ async function writeChecked(file: FileHandle, chunks: AsyncIterable<Buffer>): Pr
 }
 
 async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     at += (await file.write(bytes, at)).bytesWritten;
   }
 }

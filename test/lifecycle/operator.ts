@@ -25,7 +25,7 @@ export class Operator {
     const { env, reactions = [], isRepeatable = true } = order;
     const started = new Map<Reaction, Promise<void>>();
     const failed = Promise.withResolvers<never>();
-    for (let output = ""; ; ) {
+    for (let output = ""; ;) {
       const command = host.begin(args, env);
       for (const reaction of reactions) {
         const react = () => started.set(reaction, started.get(reaction) ?? reaction.run().catch(failed.reject));

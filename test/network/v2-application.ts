@@ -82,7 +82,7 @@ export class V2Application {
   }
 
   async #watch(firstIndex: number): Promise<void> {
-    for (let index = firstIndex; !this.#closed.signal.aborted; ) {
+    for (let index = firstIndex; !this.#closed.signal.aborted;) {
       try {
         const node = await this.#call(`?wait=true&recursive=true&waitIndex=${index}`);
         this.#events.push(node);

@@ -84,7 +84,7 @@ async function measure(
     const host = hosts[n % hosts.length]!;
     visits[(await visit(host, host === site.proxy ? token : undefined)) ? "served" : "failed"]++;
   };
-  for (const endMs = performance.now() + minutes * 60_000; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + minutes * 60_000; performance.now() < endMs;) {
     token = await load.logIn();
     const compacts = samples.length % samplesPerCompaction === 0;
     const [latenciesMs] = await Promise.all([

@@ -34,8 +34,7 @@ export interface CallError {
 }
 
 export type CallOutcome<Response> =
-  | { readonly kind: "answered"; readonly response: Response }
-  | { readonly kind: "failed"; readonly error: CallError };
+  { readonly kind: "answered"; readonly response: Response } | { readonly kind: "failed"; readonly error: CallError };
 
 export interface WatchHandlers {
   onResponse(response: etcdserverpb.WatchResponse): void;

@@ -112,7 +112,7 @@ export async function* readOpenFrames(file: FileHandle): AsyncGenerator<FoundFra
 /** Like `readOpenFrames`, without decoding. */
 export async function* readRawFrames(file: FileHandle): AsyncGenerator<RawFrame> {
   let bytes: Buffer = Buffer.alloc(0);
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const wanted = bytes.length < headBytes ? headBytes : headBytes + bytes.readUInt32BE(0);
     if (wanted > headBytes + frameBytesMax) return;
     if (bytes.length < wanted) {
@@ -175,7 +175,7 @@ export class ChangeWriter {
 
   async append(frames: readonly ChangeFrame[]): Promise<void> {
     const bytes = Buffer.concat(frames.map(encodeFrame));
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const { bytesWritten } = await this.#file.write(bytes, from, bytes.length - from, this.#sizeBytes);
       from += bytesWritten;
       this.#sizeBytes += bytesWritten;

@@ -57,7 +57,7 @@ async function* listPeriods(store: CopyStore): AsyncGenerator<{ readonly after: 
   if (oldestMs === undefined) return;
   // A binary search finds the newest name. This machine's clock cannot tell, as it or the names may be years off.
   let fromMs = oldestMs;
-  for (let tooLateMs = endMs; tooLateMs - fromMs > nameStepMs; ) {
+  for (let tooLateMs = endMs; tooLateMs - fromMs > nameStepMs;) {
     const middleMs = fromMs + Math.floor((tooLateMs - fromMs) / 2 / nameStepMs) * nameStepMs;
     const nextMs = await findNextMs(store, middleMs);
     if (nextMs === undefined) tooLateMs = middleMs;

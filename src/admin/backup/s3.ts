@@ -85,7 +85,7 @@ export class S3Store implements CopyStore {
     const { after = "" } = range;
     const prefix = this.#prefix + (range.prefix ?? "");
     const start = after === "" ? {} : { "start-after": this.#prefix + after, "max-keys": String(searchKeysMax) };
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const query = {
         "list-type": "2",
         prefix,

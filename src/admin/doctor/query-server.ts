@@ -82,8 +82,7 @@ function callServer(endpoint: string, connect: ConnectOptions) {
 }
 
 type Outcome<T> =
-  | { readonly response: T; readonly failure: undefined }
-  | { readonly response: undefined; readonly failure: string };
+  { readonly response: T; readonly failure: undefined } | { readonly response: undefined; readonly failure: string };
 
 export async function settle<T>(call: Promise<T>): Promise<Outcome<T>> {
   try {

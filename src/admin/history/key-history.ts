@@ -59,7 +59,7 @@ export interface Deletion {
 export async function listLastDeletions({ client, options }: OpenClient, range: KeyRange): Promise<Deletion[]> {
   const { header } = await client.unary(Range, RangeRequest.create({ key: range.key, countOnly: true }), options);
   const end = { revision: header?.revision ?? 0, last: undefined };
-  for (let startRevision = 1; ; ) {
+  for (let startRevision = 1; ;) {
     try {
       const deletions: Deletion[] = [];
       const watched = { ...range, startRevision, noPut: true, prevKv: true };

@@ -78,7 +78,7 @@ export class LocalMember {
   async untilHealthy({ members, restored, service, signal, limitMs, onForeignMember }: Waiting): Promise<WaitResult> {
     const deadline = system().monotonicMs() + limitMs;
     const known = new Set<string>();
-    for (let othersMs = system().monotonicMs() + othersEveryMs; ; ) {
+    for (let othersMs = system().monotonicMs() + othersEveryMs; ;) {
       if (signal.aborted) return "interrupted";
       const health = await this.#get("/health").catch(() => undefined);
       const isRestored = health?.status === 200 ? await this.#runsWith(restored) : undefined;

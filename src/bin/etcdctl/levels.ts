@@ -21,7 +21,7 @@ export async function ls(invocation: CliInvocation): Promise<void> {
     const scan = scanKeys({ caller, options, prefix, revision, isWithValues: false });
     let count = 0;
     if (format === "json") text.raw("[");
-    for (let found = await scan.next(); found.done !== true; ) {
+    for (let found = await scan.next(); found.done !== true;) {
       const shown = shownAt(found.value.key, levels, 1);
       if (format === "json") text.raw(count === 0 ? "" : ",", entryJson(shown));
       else text.line(formatName(shown.name, invocation));
@@ -60,7 +60,7 @@ export async function tree(invocation: CliInvocation): Promise<void> {
     let above: readonly Buffer[] = [];
     let count = 0;
     if (format === "json") text.raw('{"changed":false,"entries":[');
-    for (let found = await scan.next(); found.done !== true; ) {
+    for (let found = await scan.next(); found.done !== true;) {
       const { name, isPrefix } = shownAt(found.value.key, levels, depth);
       const parts = splitIntoParts(name, levelEnds(name, levels));
       const paths = parts.map(({ path }) => path);
@@ -211,7 +211,7 @@ async function* scanKeys({
   const parts = readInParts(caller, { range, revision, isKeysOnly: !isWithValues }, options);
   /** Keys below this prefix are skipped. */
   let done: Buffer | undefined;
-  for (let part = await parts.next(); part.done !== true; ) {
+  for (let part = await parts.next(); part.done !== true;) {
     for (const pair of part.value.kvs) {
       if (done !== undefined && startsWith(pair.key, done)) continue;
       done = yield pair;
@@ -242,7 +242,7 @@ export interface Levels {
 export function levelEnds(key: Buffer, levels: Levels): number[] {
   const { separator } = levels;
   const ends: number[] = [];
-  for (let from = firstLevelStart(key, levels); ; ) {
+  for (let from = firstLevelStart(key, levels); ;) {
     const at = key.indexOf(separator, from);
     if (at === -1) break;
     from = at + separator.length;

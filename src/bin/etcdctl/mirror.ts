@@ -104,7 +104,7 @@ async function copyExistingKeys(mirror: Mirror, count: (keys: number) => void): 
   const { client, mapping, options } = mirror;
   const { key: first, rangeEnd } = prefixRange(mapping.prefix);
   let revision = 0;
-  for (let key: Buffer | undefined = first; key !== undefined; ) {
+  for (let key: Buffer | undefined = first; key !== undefined;) {
     const request = RangeRequest.create({ key, rangeEnd, limit: BigInt(pageKeysMax), revision: BigInt(revision) });
     const response: etcdserverpb.RangeResponse = await client.unary(Range, request, {
       // Once the source has responded, the mirror is running, and waits for it like its watch does.

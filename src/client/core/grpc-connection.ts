@@ -185,7 +185,7 @@ export class GrpcConnection implements StreamConnection {
   /** @returns whether the first attempt to connect has succeeded */
   async #connect(): Promise<boolean> {
     const channel = this.#channel.getChannel();
-    for (let state = channel.getConnectivityState(true); ; ) {
+    for (let state = channel.getConnectivityState(true); ;) {
       await new Promise((resolve) => channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, resolve));
       state = channel.getConnectivityState(false);
       if (state !== connectivityState.CONNECTING) return state === connectivityState.READY;

@@ -111,7 +111,7 @@ export class KeyWatch implements Watch {
 
   async *#read(): AsyncGenerator<WatchEvent, undefined, void> {
     try {
-      for (let part = this.#first; ; ) {
+      for (let part = this.#first; ;) {
         const compactRevision = yield* this.#until(part);
         if (compactRevision === undefined) return undefined;
         yield { type: "compacted", revision: compactRevision };

@@ -38,7 +38,7 @@ export function goQuote(bytes: Buffer): string {
   const text = bytes.toString("utf8");
   if (!text.includes("\ufffd")) return goQuoteText(text);
   let quoted = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const size = sequenceBytes(bytes, at);
     if (size === 0) {
       quoted += `\\x${hex(bytes[at]!, 2)}`;

@@ -40,14 +40,7 @@ export interface Random {
 export type LogLevel = "debug" | "info" | "warn" | "error" | "fatal";
 /** Allowed values of a structured log field. The caller formats identifiers as lower-case hex. */
 export type LogValue =
-  | string
-  | number
-  | bigint
-  | boolean
-  | null
-  | undefined
-  | readonly LogValue[]
-  | { readonly [key: string]: LogValue };
+  string | number | bigint | boolean | null | undefined | readonly LogValue[] | { readonly [key: string]: LogValue };
 export type LogFields = { readonly [key: string]: LogValue };
 
 export interface Logger {

@@ -18,7 +18,7 @@ export class LineReader {
    * @throws {CliError} for a line that is too long
    */
   async next(): Promise<string | undefined> {
-    for (let searchedFrom = 0; ; ) {
+    for (let searchedFrom = 0; ;) {
       const end = this.#pending.indexOf(newline, searchedFrom);
       if (end !== -1) {
         const line = this.#pending.toString("utf8", 0, end);

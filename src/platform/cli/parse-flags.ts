@@ -39,7 +39,7 @@ function parseLong(arg: string, rest: string[], values: FlagValues): void {
 
 /** Parses `-i`, `-w json`, `-wjson`, `-w=json`, and several flags without values in one word. */
 function parseShorts(arg: string, rest: string[], values: FlagValues): void {
-  for (let letters = arg.slice(1); letters !== ""; ) {
+  for (let letters = arg.slice(1); letters !== "";) {
     const letter = [...letters][0]!;
     const flag = values.flags.find(({ short }) => short === letter);
     if (flag === undefined) {

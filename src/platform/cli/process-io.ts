@@ -81,7 +81,7 @@ function isTerminalWithControls(descriptor: number, bytes: Buffer): boolean {
 }
 
 function writeAll(descriptor: number, bytes: Buffer): void {
-  for (let at = 0; at < bytes.length; ) at += writeSome(descriptor, bytes, at);
+  for (let at = 0; at < bytes.length;) at += writeSome(descriptor, bytes, at);
 }
 
 function writeSome(descriptor: number, bytes: Buffer, at: number): number {

@@ -19,7 +19,7 @@ function alignColumn(
   to: number,
   column: number,
 ): void {
-  for (let start = from; start < to; ) {
+  for (let start = from; start < to;) {
     const isLast = (n: number): boolean => lines[n]!.length - 1 === column;
     if (isLast(start)) {
       out[start] += lines[start]![column]!;

@@ -103,7 +103,7 @@ export class DescriptorSink implements LogSink {
 
   flushNow(): void {
     let rest = this.#takePending();
-    for (let tries = 0; rest.length > 0 && tries < fullPipeRetriesMax; ) {
+    for (let tries = 0; rest.length > 0 && tries < fullPipeRetriesMax;) {
       try {
         rest = rest.subarray(writeSync(this.fd, rest));
       } catch (error) {

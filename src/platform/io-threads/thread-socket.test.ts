@@ -85,7 +85,7 @@ function openChannel(t: TestContext, ringBytes?: number) {
     },
     /** Resolves after two round trips without other messages. */
     async settle() {
-      for (let quiet = 0; quiet < 2; ) {
+      for (let quiet = 0; quiet < 2;) {
         const before = messages;
         main.send(1, probeId);
         await new Promise<void>((resolve) => {

@@ -116,7 +116,7 @@ export class Handshakes {
   }
 
   #pump(): void {
-    for (let begun = 0; begun < handshakesPerTick && this.#handshakes.size < this.#atOnceMax; ) {
+    for (let begun = 0; begun < handshakesPerTick && this.#handshakes.size < this.#atOnceMax;) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
       if (next.raw.destroyed) continue;

@@ -53,7 +53,7 @@ export function derValueAt(bytes: Buffer, at: number): DerValue {
  * @throws {SyntaxError}
  */
 export function* derValuesIn(content: Buffer): Generator<DerValue> {
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const value = derValueAt(content, at);
     yield value;
     at = value.end;

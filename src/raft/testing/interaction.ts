@@ -161,7 +161,7 @@ export class Interaction {
     const ids = words.length > 0 ? words.map(BigInt) : [...this.#members.keys()];
     const drops = new Set(parseIds(options.get("drop")));
     const lines: string[] = [];
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       busy = false;
       for (const id of ids) {
         while (this.#member(String(id)).node.hasReady()) {

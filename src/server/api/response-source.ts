@@ -132,7 +132,7 @@ function* keyValueParts(
   encodeSome: StoredPart["encode"],
 ): Parts {
   if (stored !== undefined) yield { stored, encode: encodeSome };
-  for (let next = 0; next < payloads.length; ) {
+  for (let next = 0; next < payloads.length;) {
     const first = next;
     for (let bytes = 0; next < payloads.length && bytes < sliceBytes; next++) {
       bytes += payloads[next]!.end - payloads[next]!.start;

@@ -29,7 +29,7 @@ class FakeSnapshot implements ClientSnapshot {
   }
 
   async *chunks(): AsyncGenerator<Buffer, void> {
-    for (; this.taken < this.#chunks; ) {
+    for (; this.taken < this.#chunks;) {
       this.taken++;
       yield Buffer.alloc(chunkBytes, String.fromCharCode(0x61 + (this.taken % 26)));
     }

@@ -108,7 +108,7 @@ export class DeferredReads implements PendingReads {
     const size = { count: 0, bytes: 0, largestBytes: 0 };
     let kept: Payload[] | undefined = [];
     let more = false;
-    for (const steps = new RangeSteps(held, query); !steps.isDone && !more; ) {
+    for (const steps = new RangeSteps(held, query); !steps.isDone && !more;) {
       const sizesOnly: boolean = kept === undefined && isWanted === undefined && !request.keysOnly;
       const found: readonly Payload[] = yield* this.#step(steps, sizesOnly);
       const wanted = isWanted === undefined ? found : found.filter(isWanted);
@@ -138,7 +138,7 @@ export class DeferredReads implements PendingReads {
     const size = { count: 0, bytes: 0, largestBytes: 0 };
     const keys: Key[] = [];
     let more = true;
-    for (let after: SortedKey | undefined; more && keys.length < limit; ) {
+    for (let after: SortedKey | undefined; more && keys.length < limit;) {
       const pass: SortPass = new SortPass({ request, order, memory: room.memory, after, wanted: limit - keys.length });
       yield* this.#feed(pass, range, { isFirst: after === undefined });
       let listedBytes = 0;
@@ -171,7 +171,7 @@ export class DeferredReads implements PendingReads {
    */
   *#feed(pass: SortPass, { request, query }: DeferredRange, { isFirst }: { isFirst: boolean }): Reading<never> {
     const isWanted = buildFilter(request);
-    for (const steps = new RangeSteps(this.held, query); !steps.isDone; ) {
+    for (const steps = new RangeSteps(this.held, query); !steps.isDone;) {
       const found = yield* this.#step(steps, false);
       if (isFirst) this.#spend({ scanned: found.length, keys: 0, bytes: 0 });
       yield* pass.add(isWanted === undefined ? found : found.filter(isWanted));

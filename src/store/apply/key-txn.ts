@@ -110,7 +110,7 @@ export class KeyTxn {
       return;
     }
     let left = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
-    for (let rest = query; ; ) {
+    for (let rest = query; ;) {
       const keysMax = Math.min(this.#space.stepKeys, left);
       const { payloads, nextKey } = yield* whenLoaded(() => this.#write.rangeStep(rest, keysMax));
       left -= payloads.length;
@@ -220,7 +220,7 @@ export class KeyTxn {
         Object.assign(result, { previous: payloads }, stored && { stored }),
       );
     }
-    for (let { key } = range; ; ) {
+    for (let { key } = range; ;) {
       const { keys, next } = this.#write.deleteRange(key, range.end, stepKeys);
       for (const gone of keys) lessor.detach(gone);
       result.deleted += keys.length;

@@ -63,7 +63,7 @@ interface Source {
 export function* readInOrder({ held, query, request }: Source, count: number): Reading<readonly Payload[]> {
   const isWanted = buildFilter(request);
   const steps = new RangeSteps(held, isWanted === undefined ? { ...query, limit: count } : query);
-  for (let left = count; left > 0 && !steps.isDone; ) {
+  for (let left = count; left > 0 && !steps.isDone;) {
     const found = yield* readLoaded(() => steps.next());
     const payloads = isWanted === undefined ? found : found.filter(isWanted).slice(0, left);
     left -= payloads.length;
@@ -73,7 +73,7 @@ export function* readInOrder({ held, query, request }: Source, count: number): R
 
 /** The key-values of these keys, which are all alive. */
 export function* readKeys({ held, query, request }: Source, keys: readonly Key[]): Reading<readonly Payload[]> {
-  for (let at = 0; at < keys.length; ) {
+  for (let at = 0; at < keys.length;) {
     const next = keys.slice(at, at + heldStepRecords);
     const payloads = (yield* readLoaded(() => held.keys(next, query))) as readonly Payload[];
     at += payloads.length;

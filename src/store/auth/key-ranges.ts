@@ -87,7 +87,7 @@ export class JoinedRanges {
 
   /** Whether all of the keys are covered. The time depends on the number of ranges, not of keys. */
   coversAll(keys: OrderedKeys): boolean {
-    for (let key = keys.from(""); key !== undefined; ) {
+    for (let key = keys.from(""); key !== undefined;) {
       const end = this.#endFrom(key);
       if (end === undefined) return false;
       key = keys.from(end);

@@ -44,7 +44,7 @@ export class ReceivedFiles implements FilesSink {
   }
 
   async write(bytes: Buffer): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const copied = bytes.copy(this.#block, this.#gatheredBytes, at);
       this.#gatheredBytes += copied;
       at += copied;

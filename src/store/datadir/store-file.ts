@@ -61,7 +61,7 @@ export async function checkHash(file: StoreFile, isSkipped: boolean): Promise<vo
 
 async function readExactly(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafeSlow(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const { bytesRead } = await handle.read(bytes, at, length - at, offset + at);
     if (bytesRead === 0) throw new Error(`Unexpected end of file at byte ${offset + at}`);
     at += bytesRead;

@@ -37,7 +37,7 @@ export async function removeSuperseded(target: CompactionTarget, revision: numbe
   const removed = { records: 0, bytes: 0 };
   const dead: number[] = [];
   const examine = (id: EntryId): SweepResult => dropRevisions(index.table, id, { revision, dead });
-  for (let from: Key | undefined = ""; from !== undefined; ) {
+  for (let from: Key | undefined = ""; from !== undefined;) {
     if (isClosed()) return undefined;
     const next = index.sweep(from, examine);
     // After a full step, the same leaf may have more.

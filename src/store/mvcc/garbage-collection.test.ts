@@ -41,7 +41,7 @@ async function openCompacted() {
 
 async function listChanges(store: Store, from: number): Promise<string[]> {
   const listed: string[] = [];
-  for (let next = from; next <= store.currentRevision; ) {
+  for (let next = from; next <= store.currentRevision;) {
     const found = await store.whenLoaded(() => store.changesFrom(next, { revisionsMax: 100, bytesMax: 1 << 20 }));
     listed.push(...found.changes.map(({ main, payload }) => `${main} ${decodeKeyValue(payload).value}`.trim()));
     next = found.next;

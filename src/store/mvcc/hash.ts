@@ -111,7 +111,7 @@ async function skipSuperseded(
   { index, slicer, range }: Omit<HashTarget, "history"> & { readonly range: HashedRange },
 ): Promise<number> {
   let [kept, skips] = [0, 0];
-  for (let from: Key | undefined = ""; from !== undefined; ) {
+  for (let from: Key | undefined = ""; from !== undefined;) {
     const run = index.numbersFrom(from);
     for (const number of run.numbers) {
       // An entry that is not stale has no records to skip. It is only examined to learn whether any record is kept.

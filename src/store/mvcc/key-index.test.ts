@@ -84,7 +84,7 @@ function checkShape(index: KeyIndex, reference: Reference): void {
     assert.ok(leaf.ids.every((id) => index.table.mod(id) <= leaf.modMax));
   }
   const walked: number[] = [];
-  for (let from: string | undefined = ""; from !== undefined; ) {
+  for (let from: string | undefined = ""; from !== undefined;) {
     const run = index.numbersFrom(from);
     walked.push(...run.numbers.map(entryOf));
     from = run.next;

@@ -244,7 +244,7 @@ class Pair {
     // At the compact revision itself a transaction's own earlier writes to a key are gone.
     const start = Math.max(from, model.compactRevision + 1);
     const found: object[] = [];
-    for (let next = start; next <= model.currentRevision; ) {
+    for (let next = start; next <= model.currentRevision;) {
       const slice = await store.whenLoaded(() => store.changesFrom(next, { revisionsMax: 2, bytesMax }));
       assert.equal(slice.kind, "found");
       assert.ok(slice.next > next, "each slice goes on");

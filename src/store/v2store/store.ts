@@ -139,7 +139,7 @@ export class V2Store {
   watch(watcher: V2Watcher): void {
     let since = watcher.since;
     try {
-      for (let past = this.#past(watcher, since); past !== undefined; ) {
+      for (let past = this.#past(watcher, since); past !== undefined;) {
         watcher.onEvent(past);
         if (!watcher.isStream) return;
         since = past.node.modifiedIndex + 1;

@@ -116,7 +116,7 @@ export async function hasUnwrittenSector(
 ): Promise<boolean> {
   const fileBytes = await file.size();
   const end = Math.min(fileBytes, Math.ceil(record.to / sectorBytes) * sectorBytes);
-  for (let offset = record.from; offset < end; ) {
+  for (let offset = record.from; offset < end;) {
     const sliceEnd = Math.min(end, (Math.floor(offset / sectorBytes) + 2048) * sectorBytes);
     const slice = Buffer.allocUnsafe(sliceEnd - offset);
     const count = await file.read(slice, offset);

@@ -27,7 +27,7 @@ export async function appendInRuns(
   into: { readonly runBytes: number; readonly append: AppendRun; hardStateNow(): HardState },
 ): Promise<void> {
   let written: Promise<void> = Promise.resolve();
-  for (let start = 0; start < entries.length; ) {
+  for (let start = 0; start < entries.length;) {
     const end = endOfRun(entries, start, into.runBytes);
     const run = entries.slice(start, end);
     const state = end < entries.length ? stateUpTo(run.at(-1)!.index, hardState, into.hardStateNow()) : hardState;

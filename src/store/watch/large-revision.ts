@@ -131,7 +131,7 @@ export class LargeRevision {
 
   *#readEvents(): Reading<readonly Buffer[]> {
     const { revision, subs, group } = this.#options;
-    for (let first: number | undefined = subs.first; first !== undefined; ) {
+    for (let first: number | undefined = subs.first; first !== undefined;) {
       const rest: SubRange = { first, last: subs.last };
       const { changes, nextSub } = yield* readLoaded(() => this.held.changes(revision, rest));
       first = nextSub;

@@ -92,7 +92,7 @@ export function fragmentedResponses(response: Omit<EventsResponse, "isFragment">
   if (wholeBytes < bytesMax) return [eventsResponse({ ...response, isFragment: false })];
 
   const responses: WatchPieces[] = [];
-  for (let from = 0; from < events.length; ) {
+  for (let from = 0; from < events.length;) {
     let bytes = headBytes + fragmentField.length + events[from]!.length;
     let to = from + 1;
     while (to < events.length && bytes + events[to]!.length < bytesMax) {

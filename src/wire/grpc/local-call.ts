@@ -225,7 +225,7 @@ export class LocalCall implements StreamHost {
   }
 
   async *#pull(source: PullSource): AsyncGenerator<Buffer, void> {
-    for (let leftBytes = source.length; leftBytes > 0; ) {
+    for (let leftBytes = source.length; leftBytes > 0;) {
       if (this.#end?.error !== undefined) throw this.#end.error;
       if (this.#source !== source) throw new StatusError(StatusCode.cancelled, "context canceled");
       const ready = this.#whenReady();

@@ -25,7 +25,7 @@ export async function* wholeLines(
   };
   for await (const piece of pieces) {
     const bytes = typeof piece === "string" ? Buffer.from(piece) : piece;
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       const end = bytes.indexOf(newline, start) + 1 || bytes.length;
       parts.push(bytes.subarray(start, end));
       heldBytes += end - start;

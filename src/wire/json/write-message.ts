@@ -63,7 +63,7 @@ export class MessageWriter {
       return;
     }
     const object = new JsonObject(codec);
-    for (const end = this.#position + length; this.#position < end; ) {
+    for (const end = this.#position + length; this.#position < end;) {
       const headBytesMax = Math.min(fieldHeadBytesMax, end - this.#position);
       while (this.#availableBytes < headBytesMax) yield undefined;
       const { tag, headBytes, bodyBytes } = this.#peekField(codec, headBytesMax);
@@ -96,7 +96,7 @@ export class MessageWriter {
 
   *#base64(length: number): Pieces {
     yield '"';
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       // Base64 encodes groups of three bytes, so every part but the last must be a multiple of three bytes long.
       const part = Math.min(left, 3 * (wholeBytesMax / 4));
       while (this.#availableBytes < part) yield undefined;

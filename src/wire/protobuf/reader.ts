@@ -290,7 +290,7 @@ export class Reader {
   }
 
   #skipGroup(where: string): void {
-    for (let open = 1; open > 0; ) {
+    for (let open = 1; open > 0;) {
       const wireType = this.uint32(where) & 7;
       if (wireType === startOfGroup) open++;
       else if (wireType === endOfGroup) open--;

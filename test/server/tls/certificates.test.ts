@@ -93,7 +93,7 @@ test("an expired CA next to its successor is harmless, and a client may send a T
       client.stdin.write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n");
     };
     const isAnswered = async (): Promise<void> => {
-      for (let text = ""; !text.includes('"etcdserver"'); ) {
+      for (let text = ""; !text.includes('"etcdserver"');) {
         const chunk = await nextOutput(client.stdout);
         text += chunk;
       }

@@ -104,7 +104,7 @@ export class RouteRun {
   async #finishTransfers(): Promise<void> {
     const clients = [...this.clients.values()];
     const { streams } = this.world;
-    for (let before = 0; streams.sentBytes - before > 100_000 && clients.some(({ isWaiting }) => isWaiting); ) {
+    for (let before = 0; streams.sentBytes - before > 100_000 && clients.some(({ isWaiting }) => isWaiting);) {
       before = streams.sentBytes;
       await this.world.loop.sleep(drainMs);
     }

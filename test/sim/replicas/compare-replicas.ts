@@ -65,7 +65,7 @@ export async function compareReplicas(seed: number, entries = 150): Promise<void
   const requests = new RandomRequests(random, { model, ttls: [1n, 600n] });
   const replicas = conditions.map((one) => new Replica(one, new SeededRandom(random.below(1 << 30))));
   for (const replica of replicas) await replica.start();
-  for (let index = 1; index <= entries; ) {
+  for (let index = 1; index <= entries;) {
     const request = index === 1 ? firstRequest : requests.next();
     const logged = logEntry(request, index);
     if (logged === undefined) continue;

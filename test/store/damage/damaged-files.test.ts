@@ -59,7 +59,7 @@ async function startAndRead(dataDir: string, random: Random): Promise<Outcome> {
     const subject = { client, endpoint: member.endpoint, revisions: prepared.revisions, scratch: `${dataDir}-backups` };
     let outcome: Outcome = "all data";
     // Each read is sometimes the first to meet the damage.
-    for (const left = Object.keys(reads); left.length > 0; ) {
+    for (const left = Object.keys(reads); left.length > 0;) {
       const name = left.splice(random.below(left.length), 1)[0]!;
       const expected = prepared.expected.get(name)!;
       const found = await reads[name]!(subject).catch((error) => assert.fail(`${name}: ${error}\n${member.log.tail}`));

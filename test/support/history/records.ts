@@ -45,8 +45,7 @@ export interface RangeRequest {
 
 /** True if the key has this value (undefined: no such key) or mod revision (0: no such key). */
 export type Comparison =
-  | { readonly key: string; readonly value: string | undefined }
-  | { readonly key: string; readonly modRevision: number };
+  { readonly key: string; readonly value: string | undefined } | { readonly key: string; readonly modRevision: number };
 
 export interface TxnRequest {
   readonly kind: "txn";

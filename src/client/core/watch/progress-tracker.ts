@@ -48,7 +48,7 @@ export class ProgressTracker {
     const { progressMs, progressMsMax } = streamLimits;
     await limit.pause(progressMs);
     this.#isOrdered = hasOrderedProgress(await fetchWithRetries(limit, fetchVersion));
-    for (let pauseMs: number = progressMs; this.#isOrdered; ) {
+    for (let pauseMs: number = progressMs; this.#isOrdered;) {
       const responses = this.#responses;
       if (this.#stream.active.size > 0) this.#request();
       await limit.pause(pauseMs);

@@ -12,7 +12,7 @@ function nameOf(child: Child): string {
 async function list(store: MemoryStore, prefix: string, separator = "/"): Promise<string[]> {
   const names: string[] = [];
   const node = createPrefixNode(prefix as ByteText);
-  for (let from: ByteText | undefined = node.range.key; from !== undefined; ) {
+  for (let from: ByteText | undefined = node.range.key; from !== undefined;) {
     const options = { separator: separator as ByteText, from, wanted: 7 };
     const step: Awaited<ReturnType<typeof readChildren>> = await readChildren(store.gateway, node, options);
     names.push(...step.children.map(nameOf));

@@ -54,7 +54,7 @@ export function foldDiff(lines: readonly DiffLine[]): readonly DiffPart[] {
     if (kind !== "same") isNear.fill(1, Math.max(0, at - linesAround), at + linesAround + 1);
   }
   const parts: DiffPart[] = [];
-  for (let from = 0; from < lines.length; ) {
+  for (let from = 0; from < lines.length;) {
     let to = from;
     while (to < lines.length && isNear[to] === isNear[from]) to++;
     if (isNear[from]) parts.push({ kind: "lines", lines: lines.slice(from, to) });

@@ -29,7 +29,7 @@ export function showBytes(bytes: ByteText): string {
   const whole = toText(bytes);
   if (whole !== undefined) return Array.from(whole, escapeCharacter).join("");
   let shown = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = lengthByFirst(bytes.charCodeAt(at));
     const character = toText(bytes.slice(at, at + length) as ByteText);
     if (character === undefined) {

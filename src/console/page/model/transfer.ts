@@ -142,7 +142,7 @@ export async function* applyTransfer(
   let progress = noProgress;
   yield progress;
   for await (const part of parts(pages(signal))) {
-    for (let isWritten = false; !isWritten; ) {
+    for (let isWritten = false; !isWritten;) {
       signal.throwIfAborted();
       const plan = planBatch(part, await readCurrent(gateway, part, signal), options);
       // If a concurrent write has won or a lease has ended, the next attempt reports those keys.

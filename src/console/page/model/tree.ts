@@ -100,7 +100,7 @@ export class KeyTree {
 
   /** Expands the prefixes that lead to a key. */
   reveal(key: ByteText): void {
-    for (let prefix = this.roots.top?.prefix; prefix !== undefined; ) {
+    for (let prefix = this.roots.top?.prefix; prefix !== undefined;) {
       prefix = childPrefix(key, { prefix, separator: this.#separator });
       if (prefix !== undefined && prefix !== key) this.#open.add(nodeId(createPrefixNode(prefix)));
     }

@@ -38,7 +38,7 @@ class Pages {
   }
 
   put(at: number, bytes: Buffer): void {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const number = Math.floor((at + done) / pageBytes);
       const offset = (at + done) % pageBytes;
       const count = Math.min(pageBytes - offset, bytes.length - done);
@@ -129,7 +129,7 @@ export class MemoryFile {
 
   read(into: Buffer, position: number): number {
     const count = Math.max(0, Math.min(into.length, this.#seen.size - position));
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const offset = (position + done) % pageBytes;
       const page = this.#seen.page(Math.floor((position + done) / pageBytes));
       done += page.copy(into, done, offset, Math.min(pageBytes, offset + count - done));

@@ -323,7 +323,7 @@ export class MemberStream implements ResponseReceiver {
     const first = this.#take(length) ?? Buffer.alloc(0);
     if (first.length === length) return first;
     const whole = Buffer.allocUnsafe(length);
-    for (let filled = first.copy(whole); filled < length; ) filled += this.#take(length - filled)!.copy(whole, filled);
+    for (let filled = first.copy(whole); filled < length;) filled += this.#take(length - filled)!.copy(whole, filled);
     return whole;
   }
 

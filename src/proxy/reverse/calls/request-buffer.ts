@@ -88,7 +88,7 @@ export class RequestBuffer {
   /** The position up to which these bytes may be passed on; `start` if none may. */
   #findCompleteEnd(bytes: Buffer, start: number, end: number): number {
     let completeEnd = start;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (this.#prefixSeen < prefixBytes) {
         if (this.#prefixSeen++ > 0) this.#leftBytes = 256 * this.#leftBytes + bytes[at]!;
         at++;

@@ -70,7 +70,7 @@ export function messagesOf<Message>(
   const data = client.received.filter((seen) => seen.type === FrameType.data);
   const bytes = Buffer.concat(data.map(({ payload }) => payload));
   const messages: Message[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 5 + bytes.readUInt32BE(at + 1);
     messages.push(codec.decode(bytes, at + 5, end));
     at = end;

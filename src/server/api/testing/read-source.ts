@@ -5,7 +5,7 @@ export async function readSource(source: PullSource, sizes: readonly number[] = 
   let ready = Promise.withResolvers<void>();
   source.onReady?.(() => ready.resolve());
   const parts: Buffer[] = [];
-  for (let left = source.length; left > 0; ) {
+  for (let left = source.length; left > 0;) {
     ready = Promise.withResolvers();
     const part = source.pull(Math.min(left, sizes[parts.length % sizes.length]!));
     if (part === undefined) await ready.promise;

@@ -28,7 +28,7 @@ export class PacedReader<Item> {
    */
   next(): Item | undefined | Promise<Item | undefined> {
     try {
-      for (let missing: Missing | undefined; ; ) {
+      for (let missing: Missing | undefined; ;) {
         const step = this.#step(missing);
         if (step instanceof Promise) return this.#nextLater(step).catch(rethrowForClient);
         if (step.done) return undefined;
@@ -41,7 +41,7 @@ export class PacedReader<Item> {
   }
 
   async #nextLater(first: Promise<Step<Item>>): Promise<Item | undefined> {
-    for (let step = await first; !step.done; ) {
+    for (let step = await first; !step.done;) {
       const { value } = step;
       if (isMissing(value)) step = await this.#step(value);
       else if (value === undefined) step = await this.#step(undefined);

@@ -49,7 +49,7 @@ function open(store: Store, asked: etcdserverpb.RangeRequest): Promise<RangePart
 
 async function restOf(parts: RangeParts) {
   const found: RangeResult[] = [];
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const next = await parts.next();
     isLast = next.isLast;
     found.push(next.part);

@@ -7,7 +7,7 @@ export async function sortInSlices<T>(
   slicer: Slicer,
   compare: (a: T, b: T) => number,
 ): Promise<readonly T[]> {
-  for (const steps = sortInSteps(items, compare); ; ) {
+  for (const steps = sortInSteps(items, compare); ;) {
     const { done, value } = steps.next();
     if (done) return value;
     if (slicer.isDue) await slicer.pause();

@@ -34,7 +34,7 @@ export class CostlyTxns {
         } catch (error) {
           reject(error);
           // After a timeout the entry may still be in the log, so the semaphore is held until this member catches up.
-          for (let last = error; isTimeout(last); ) last = await this.#deps.catchUp()?.catch((next: unknown) => next);
+          for (let last = error; isTimeout(last);) last = await this.#deps.catchUp()?.catch((next: unknown) => next);
         }
       };
       this.#running.run(job, caller).catch(reject);

@@ -123,7 +123,7 @@ export class MemberKv {
 
   async #repeatIfOvertaken<Result>(write: () => Promise<Result>): Promise<Result> {
     const { clock } = this.#deps;
-    for (let endMs: number | undefined; ; ) {
+    for (let endMs: number | undefined; ;) {
       try {
         return await write();
       } catch (error) {

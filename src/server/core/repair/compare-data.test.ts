@@ -7,8 +7,7 @@ import { reportOf, votersUpTo } from "../testing/data-reports.ts";
 import { compareData } from "./compare-data.ts";
 
 type Other =
-  | Extract<DataResponse, string>
-  | { hash: number; revision?: number; compacted?: number; clusterId?: string };
+  Extract<DataResponse, string> | { hash: number; revision?: number; compacted?: number; clusterId?: string };
 
 /** Member 1 has the hash 7 at revision 10. `compacted` is a compaction between the survey and the hash. */
 async function compare(others: readonly Other[], writeEntry = async (): Promise<void> => {}): Promise<string> {

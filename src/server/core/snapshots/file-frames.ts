@@ -40,7 +40,7 @@ export function decodeManifest(bytes: Buffer): SnapshotManifest {
   if (snapshotEnd > bytes.length) throw new RangeError("its snapshot is truncated");
   const snapshot = readSnapshot(bytes.subarray(lengthBytes, snapshotEnd));
   const stays: string[] = [];
-  for (let at = snapshotEnd; at < bytes.length; ) {
+  for (let at = snapshotEnd; at < bytes.length;) {
     const end = at + 1 + bytes[at]!;
     if (end > bytes.length) throw new RangeError("a file name is truncated");
     stays.push(bytes.toString("latin1", at + 1, end));

@@ -20,7 +20,7 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
   const bytes = new ByteReader(chunks);
   let manifest: SnapshotManifest | undefined;
   try {
-    for (let count = 0; ; ) {
+    for (let count = 0; ;) {
       const kind = await bytes.exactly(1);
       switch (kind[0]) {
         case frameKinds.file:
@@ -54,7 +54,7 @@ async function readFile(bytes: ByteReader, { files, sum }: { readonly files: Fil
   const size = await bytes.exactly(8);
   sum = crc32(size, sum);
   await files.begin(name);
-  for (let left = size.readBigUInt64BE(); left > 0n; ) {
+  for (let left = size.readBigUInt64BE(); left > 0n;) {
     const some = await bytes.some(left);
     sum = crc32(some, sum);
     left -= BigInt(some.length);
@@ -129,7 +129,7 @@ class ByteReader {
 
   async exactly(length: number): Promise<Buffer> {
     const bytes = Buffer.alloc(length);
-    for (let at = 0; at < length; ) at += (await this.some(BigInt(length - at))).copy(bytes, at);
+    for (let at = 0; at < length;) at += (await this.some(BigInt(length - at))).copy(bytes, at);
     return bytes;
   }
 

@@ -83,7 +83,7 @@ class FileStreamWriter {
     let sum = crc32(this.#block.subarray(start, this.#filled));
     const file = await open(name);
     try {
-      for (let at = 0; at < sizeBytes; ) {
+      for (let at = 0; at < sizeBytes;) {
         if (this.#filled === this.#block.length) yield this.#take();
         const into = this.#block.subarray(this.#filled, this.#filled + sizeBytes - at);
         if ((await file.read(into, at)) < into.length) throw new Error(`${name} is truncated`);
@@ -117,7 +117,7 @@ class FileStreamWriter {
   }
 
   *#bytes(bytes: Buffer): Generator<Buffer, void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#filled === this.#block.length) yield this.#take();
       const copied = bytes.copy(this.#block, this.#filled, at);
       this.#filled += copied;

@@ -116,7 +116,7 @@ async function attempt(round: Round, deps: RepairDataDeps): Promise<Exclude<Deci
   const decideWith = (cluster: ClusterFacts | undefined): Decision =>
     decide({ ...inspection, ...repair.policy, forcedBy, isRunning: false, failures: round.failures, cluster });
   repair.position = position;
-  for (let cluster: ClusterFacts | undefined; ; ) {
+  for (let cluster: ClusterFacts | undefined; ;) {
     const decision = decideWith(cluster);
     repair.replayFailure = round.failures.local;
     if (decision.kind !== "survey" && decision.kind !== "repair") return decision;

@@ -36,7 +36,7 @@ class TestBody implements SnapshotBody {
   }
 
   async *#zeros(): AsyncIterable<Buffer> {
-    for (let left = this.sizeBytes; left > 0; ) {
+    for (let left = this.sizeBytes; left > 0;) {
       const chunk = Buffer.alloc(Math.min(left, 64 * 1024), left % 256);
       left -= chunk.length;
       this.yielded += chunk.length;

@@ -63,7 +63,7 @@ export function* readChanges(batches: readonly Buffer[]): Generator<LevelVersion
     if (batch.length < headBytes) continue;
     const fields = new Varints(batch);
     let sequence = Number(batch.readBigUInt64LE(0));
-    for (fields.at = headBytes; fields.at < batch.length; ) yield new LoggedVersion(fields, sequence++);
+    for (fields.at = headBytes; fields.at < batch.length;) yield new LoggedVersion(fields, sequence++);
   }
 }
 

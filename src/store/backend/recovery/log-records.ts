@@ -28,7 +28,7 @@ interface Fragment {
 /** The records up to the first invalid part of the file. */
 export function* readRecords(file: Buffer, from = 0): Generator<LogRecord, void> {
   let fragments: Buffer[] = [];
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const fragment = fragmentAt(file, at);
     if (fragment === undefined) return;
     const { type, data, end } = fragment;
@@ -63,7 +63,7 @@ export async function walkRecords(
   file: ReadOnlyFile,
   visit: (data: Buffer, start: number) => boolean,
 ): Promise<RecordFileEnd | undefined> {
-  for (let end = 0, length = sliceBytes; ; ) {
+  for (let end = 0, length = sliceBytes; ;) {
     const [start, offset] = [end, end - (end % blockBytes)];
     const buffer = Buffer.allocUnsafeSlow(length);
     const slice = buffer.subarray(0, await file.read(buffer, offset));
@@ -124,7 +124,7 @@ export function isUnfinishedAppend(file: Buffer, end: number): boolean {
 /** The bytes that append a record to a file of `fileBytes` bytes. */
 export function encodeRecord(data: Buffer, fileBytes: number): Buffer {
   const parts: Buffer[] = [];
-  for (let at = fileBytes, done = 0, isLast = false; !isLast; ) {
+  for (let at = fileBytes, done = 0, isLast = false; !isLast;) {
     const head = skipPadding(at);
     const length = Math.min(data.length - done, nextBlock(head) - head - headBytes);
     const fragment = Buffer.alloc(headBytes + length);

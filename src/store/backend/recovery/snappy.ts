@@ -18,7 +18,7 @@ export function decompress(input: Buffer): Buffer {
     at += bytes;
     return input.readUIntLE(at - bytes, bytes);
   };
-  for (let end = 0; at < input.length; ) {
+  for (let end = 0; at < input.length;) {
     const first = read(1);
     const [kind, size] = [first & 3, first >> 2];
     if (kind === 0) {

@@ -69,7 +69,7 @@ function readBlock<Entry>(table: Buffer, { offset, size }: Handle, decode: (key:
   const entriesEnd = block.length - 4 * (1 + block.readUInt32LE(block.length - 4));
   const entries: Entry[] = [];
   let key = "";
-  for (const numbers = new Varints(block); numbers.at < entriesEnd; ) {
+  for (const numbers = new Varints(block); numbers.at < entriesEnd;) {
     const sharedBytes = numbers.next();
     const otherBytes = numbers.next();
     const valueBytes = numbers.next();

@@ -40,7 +40,7 @@ export async function verifyOpenDatabase(disk: ReadOnlyDisk, path: string): Prom
 }
 
 async function listCurrentFiles(disk: ReadOnlyDisk, path: string): Promise<string[]> {
-  for (let missing: string | undefined; ; ) {
+  for (let missing: string | undefined; ;) {
     const name = parseCurrent(await readIfExists(disk, `${path}/CURRENT`));
     if (name === undefined) throw new DamagedFileError(`${path}/CURRENT`, "is damaged or missing");
     if (name === missing) throw new DamagedFileError(`${path}/${name}`, "is missing");

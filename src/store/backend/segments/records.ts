@@ -63,7 +63,7 @@ export function recordEnd(bytes: Buffer, offset: number): number {
  */
 export function checkRecords(bytes: Buffer, previous: Revision): Revision | string {
   let { main, sub } = previous;
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     if (offset + recordHeaderBytes > bytes.length) return "a record header is truncated";
     const [nextMain, nextSub] = [recordMain(bytes, offset), recordSub(bytes, offset)];
     if (!Number.isSafeInteger(nextMain)) return "a main revision is not a safe integer";

@@ -102,7 +102,7 @@ export class SegmentFile {
     const { disk, dir } = this.#host;
     this.#file ??= await disk.open(this.#path, "create");
     let pieces = 0;
-    for (let position = this.#durableBytes; position < byteLength; ) {
+    for (let position = this.#durableBytes; position < byteLength;) {
       const first = pieces;
       let bytes = this.#pending[pieces++]!.length;
       while (position + bytes < byteLength && bytes + this.#pending[pieces]!.length <= writeBytes) {

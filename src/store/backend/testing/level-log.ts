@@ -54,7 +54,7 @@ function* recordsOf(log: Buffer): Iterable<Part> {
   for (let block = 0; block < log.length; block += blockBytes) {
     const end = Math.min(block + blockBytes, log.length);
     const isLast = end < block + blockBytes;
-    for (let at = block; end - at >= headBytes; ) {
+    for (let at = block; end - at >= headBytes;) {
       const next = at + headBytes + log.readUInt16LE(at + 4);
       const type = log[at + 6]!;
       if (next > end && isLast) return;

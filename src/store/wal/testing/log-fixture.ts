@@ -78,7 +78,7 @@ export async function segmentOf(last: number, dataBytes = 30): Promise<Buffer> {
 /** Offsets of all frames in a segment, by their length fields. */
 export function frameOffsets(segment: Buffer): number[] {
   const offsets: number[] = [];
-  for (let at = 0; at < segment.length; ) {
+  for (let at = 0; at < segment.length;) {
     offsets.push(at);
     at += 8 + Math.ceil(segment.readUInt32LE(at) / 8) * 8;
   }

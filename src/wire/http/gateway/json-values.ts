@@ -28,7 +28,7 @@ export async function* jsonValues(
   let parts: Buffer[] = [];
   let partBytes = 0;
   for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const slice = chunk.subarray(at, at + sliceBytes);
       const end = scanner.scan(slice, 0);
       if (scanner.isBlank && end < 0) {

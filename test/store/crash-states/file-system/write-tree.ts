@@ -30,7 +30,7 @@ function writeFile({ length, pages }: FileImage, path: string): void {
   const fd = openSync(path, "wx", 0o600);
   try {
     const numbers = [...pages.keys()].sort((a, b) => a - b);
-    for (let from = 0; from < numbers.length; ) {
+    for (let from = 0; from < numbers.length;) {
       let to = from + 1;
       while (to - from < pagesPerWriteMax && numbers[to] === numbers[to - 1]! + 1) to++;
       const run = numbers.slice(from, to).map((number) => pages.get(number)!);

@@ -100,7 +100,7 @@ export class RecordedCluster {
     const make = async (): Promise<void> => {
       const request = MemberAddRequest.create({ peerUrls: [url], isLearner });
       // After a failure the member may have been added all the same, and until it runs there may be no quorum to query.
-      for (let id: bigint | undefined; id === undefined; ) {
+      for (let id: bigint | undefined; id === undefined;) {
         const outcome = await this.client(by).call(cluster.MemberAdd, request);
         id =
           outcome.kind === "answered"

@@ -67,7 +67,7 @@ export function monotonicMs(): number {
 export function readTrace(path: string): FileOperation[] {
   const trace = readFileSync(path);
   const operations: FileOperation[] = [];
-  for (let at = 0; at < trace.length; ) {
+  for (let at = 0; at < trace.length;) {
     const u32 = (offset: number) => trace.readUInt32LE(at + offset);
     const u64 = (offset: number) => Number(trace.readBigUInt64LE(at + offset));
     const kind = kinds[u32(0) - 1];
