@@ -36,8 +36,8 @@ const start = fc.tuple(fc.subarray([2n, 3n, 4n, 5n, 6n]), fc.subarray([2n, 3n, 4
   ),
 );
 
-test("single changes and a joint configuration lead to the same result", () => {
-  fc.assert(
+test("single changes and a joint configuration lead to the same result", async () => {
+  await fc.assert(
     fc.property(start, changes, (from, list) => {
       const simply = list.reduce((state, change) => applySimpleChange(state, [change]), from);
       const jointly = leaveJoint(enterJoint(from, list, false));
@@ -47,8 +47,8 @@ test("single changes and a joint configuration lead to the same result", () => {
   );
 });
 
-test("a joint configuration keeps the voters it came from until it is left", () => {
-  fc.assert(
+test("a joint configuration keeps the voters it came from until it is left", async () => {
+  await fc.assert(
     fc.property(start, changes, fc.boolean(), (from, list, autoLeave) => {
       const joint = enterJoint(from, list, autoLeave);
       assert.deepEqual(joint.votersOutgoing, from.voters);
@@ -58,8 +58,8 @@ test("a joint configuration keeps the voters it came from until it is left", () 
   );
 });
 
-test("a configuration survives encoding and decoding", () => {
-  fc.assert(
+test("a configuration survives encoding and decoding", async () => {
+  await fc.assert(
     fc.property(start, changes, (from, list) => {
       const joint = enterJoint(from, list, true);
       assert.deepEqual(membershipFrom(toConfState(joint)), joint);

@@ -39,10 +39,10 @@ test("an acknowledgement frees every message at or below it", () => {
   assert.equal(inflights.count, 1);
 });
 
-test("the ring behaves like a list, however it grows and wraps", () => {
+test("the ring behaves like a list, however it grows and wraps", async () => {
   const step = fc.record({ add: fc.boolean(), by: fc.nat(3), bytes: fc.nat(bytesMax) });
   const steps = fc.array(step, { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 20 }), (list, messages) => {
       const inflights = window(messages);
       let model: { readonly index: number; readonly bytes: number }[] = [];

@@ -156,8 +156,8 @@ test("a committed configuration change is noticed until it is applied", () => {
   assert.equal(log.hasUnappliedConfChange(), false);
 });
 
-test("a slice holds as many entries as fit, and at least one", () => {
-  fc.assert(
+test("a slice holds as many entries as fit, and at least one", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(50), { minLength: 1 }), fc.nat(500), (sizes, bytesMax) => {
       const log = RaftLog.restored({
         base: { index: 0, term: 0 },
@@ -195,9 +195,9 @@ test("the log tracks its size and finds the compaction index that keeps a given 
   assert.equal(log.indexBefore(0), 9);
 });
 
-test("entries keep their data, but not the larger buffers that it arrived in", () => {
+test("entries keep their data, but not the larger buffers that it arrived in", async () => {
   const size = fc.oneof(fc.nat(300), fc.nat(70_000), fc.constantFrom(0, 8_192, 8_193, 65_536));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(size, { minLength: 40, maxLength: 80 }), (sizes) => {
       const log = logOf([]);
       const pushed = sizes.map((bytes, n) => ({

@@ -30,8 +30,8 @@ test("the quorum index is the (lower) median of the voters' indexes", () => {
   }
 });
 
-test("the quorum index is the highest that more than half of the voters have reached", () => {
-  fc.assert(
+test("the quorum index is the highest that more than half of the voters have reached", async () => {
+  await fc.assert(
     fc.property(idSets, matches, (ids, stored) => {
       fc.pre(ids.length > 0);
       const matchOf = (id: bigint): number => stored[Number(id)]!;
@@ -43,8 +43,8 @@ test("the quorum index is the highest that more than half of the voters have rea
   );
 });
 
-test("a joint configuration commits what both halves commit", () => {
-  fc.assert(
+test("a joint configuration commits what both halves commit", async () => {
+  await fc.assert(
     fc.property(idSets, idSets, matches, (incoming, outgoing, stored) => {
       const membership = membershipFrom({ ...emptyConfState, voters: incoming, votersOutgoing: outgoing });
       const matchOf = (id: bigint): number => stored[Number(id)]!;
@@ -77,8 +77,8 @@ test("a vote is won by more than half, lost when that is out of reach, and open 
   }
 });
 
-test("a joint vote is won in both halves, and lost in either", () => {
-  fc.assert(
+test("a joint vote is won in both halves, and lost in either", async () => {
+  await fc.assert(
     fc.property(idSets, idSets, ballots, (incoming, outgoing, cast) => {
       const state = { ...emptyConfState, voters: incoming, votersOutgoing: outgoing };
       const ballotOf = (id: bigint): boolean | undefined => cast[Number(id)];

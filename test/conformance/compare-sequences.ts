@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { fc } from "../../src/platform/base/testing/fast-check.ts";
+import { checkProperty, fc } from "../../src/platform/base/testing/fast-check.ts";
 import { testSeed as seed } from "../../src/platform/base/testing/test-run.ts";
 import { type Compared, Lockstep } from "./lockstep.ts";
 import { type Operation, runSequence } from "./random-sequences.ts";
@@ -73,8 +73,8 @@ export async function compareSequences(
   const bench = new Bench(start);
   t.after(() => bench.close());
   t.diagnostic(`seed ${seed}`);
-  const result = await fc.check(
-    fc.asyncProperty(operations, (sequence) => bench.run(sequence)),
+  const result = await checkProperty(
+    fc.property(operations, (sequence) => bench.run(sequence)),
     { seed, numRuns: count * scale, ...(path === undefined ? {} : { path }) },
   );
   t.diagnostic(`${bench.sequencesRun} sequences`);

@@ -47,7 +47,7 @@ export async function grpcTranscript(kind: ServerKind): Promise<string> {
     },
   });
   try {
-    for (const [index, operations] of fc.sample(sequences.recorded, sample).entries()) {
+    for (const [index, operations] of (await fc.sample(sequences.recorded, sample)).entries()) {
       lines.push(`## sequence ${index}\n`);
       await runSequence(lockstep, operations);
     }

@@ -72,8 +72,8 @@ const retentions = fc.record({
   countMin: fc.integer({ min: 1, max: 10 }),
 });
 
-test("for any backups, only surplus old ones are removed, and never the new one", () => {
-  fc.assert(
+test("for any backups, only surplus old ones are removed, and never the new one", async () => {
+  await fc.assert(
     fc.property(backups, fc.nat(1_000), retentions, (earlier, revision, retention) => {
       const added = createBackupEntry(new Date(start), revision);
       const pruning = planPruning(added, earlier, retention);
@@ -103,12 +103,12 @@ test("for any backups, only surplus old ones are removed, and never the new one"
   );
 });
 
-test("a name contains time and revision, and names sort by time", () => {
+test("a name contains time and revision, and names sort by time", async () => {
   assert.equal(
     createBackupEntry(new Date("2030-06-15T02:15:03.999Z"), 48_211).name,
     "etcd-2030-06-15T021503Z-r48211.db",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(backups, (made) => {
       for (const backup of made) assert.deepEqual(parseBackupName(backup.name), backup);
       const byName = made.toSorted((a, b) => (a.name.slice(0, 23) < b.name.slice(0, 23) ? 1 : -1));

@@ -41,8 +41,8 @@ test("durations are written as Go writes them", () => {
   for (const [ms, text] of cases) assert.equal(formatGoDuration(ms), text);
 });
 
-test("every whole millisecond survives writing and reading", () => {
-  fc.assert(
+test("every whole millisecond survives writing and reading", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 10 ** 12 }), (ms) => {
       assert.deepEqual(parseGoDuration(formatGoDuration(ms)), { ms });
     }),

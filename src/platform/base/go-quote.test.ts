@@ -16,8 +16,8 @@ test("bytes are quoted as in Go", () => {
   for (const [bytes, quoted] of cases) assert.equal(goQuote(bytes), quoted);
 });
 
-test("quoted bytes are read back", () => {
-  fc.assert(
+test("quoted bytes are read back", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (array) => {
       const bytes = Buffer.from(array);
       const quoted = goQuote(bytes);

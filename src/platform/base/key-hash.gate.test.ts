@@ -49,8 +49,8 @@ test("identifiers that differ in any part have different hashes", () => {
   }
 });
 
-test("the hash of a key is that of its latin1 bytes, a 32-bit integer", () => {
-  fc.assert(
+test("the hash of a key is that of its latin1 bytes, a 32-bit integer", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 3_000 }), (bytes) => {
       const hash = hashOfBytes(bytes);
       assert.equal(hash, hash | 0);

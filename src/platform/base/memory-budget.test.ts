@@ -184,7 +184,7 @@ test("a smaller budget drops what no longer fits", async () => {
 test("after any sequence of operations, closing everything returns every byte", async () => {
   const steps = fc.array(fc.tuple(fc.nat(8), fc.nat(5), fc.nat(6 * mb)), { maxLength: 60 });
   await fc.assert(
-    fc.asyncProperty(steps, async (operations) => {
+    fc.property(steps, async (operations) => {
       const { budget, clock, connect, call } = testBudget(16 * mb);
       const accounts = [connect("a", 1_000), connect("b", 1_000)];
       const calls = Array.from({ length: 6 }, (_, n) => call(`${n}`, 0, accounts[n % 2]));

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { Queue } from "./queue.ts";
 import { fc } from "./testing/fast-check.ts";
 
-test("a queue agrees with an array after any pushes and shifts", () => {
-  fc.assert(
+test("a queue agrees with an array after any pushes and shifts", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.boolean(), { minLength: 30 }), (operations) => {
       const [queue, array] = [new Queue<number>(), [] as number[]];
       for (const [n, isPush] of operations.entries()) {

@@ -12,10 +12,10 @@ function large(): ShardedMap<string, number> {
   return map;
 }
 
-test("a copy and its original do not see each other's changes", () => {
+test("a copy and its original do not see each other's changes", async () => {
   const change = fc.tuple(fc.boolean(), fc.nat(many + 10), fc.constantFrom("set", "delete"));
   for (const before of [new ShardedMap<string, number>(hashOfKey), large()]) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change), (changes) => {
         const pair = [before.copy(), before.copy()] as const;
         const wanted = pair.map((map) => new Map(map.entries()));

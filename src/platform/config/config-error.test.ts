@@ -19,9 +19,9 @@ test("the message names the setting, its value, where that came from and what is
   );
 });
 
-test("the message stays one line, whatever was given", () => {
+test("the message stays one line, whatever was given", async () => {
   const outside = fc.string({ unit: "binary" });
-  fc.assert(
+  await fc.assert(
     fc.property(outside, outside, outside, (given, reason, path) => {
       const source = { kind: "file", style: "yaml", path, line: 1, key: given } as const;
       const facts = { setting: given, given, source, reason, allowed: "x", exitCode: 1 } as const;

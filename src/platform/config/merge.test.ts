@@ -10,7 +10,7 @@ const level = fc.option(fc.constantFrom("m1", "m2", "m3"), { nil: undefined });
 test("flag wins over file, file over environment, environment over default", async () => {
   const style = fc.constantFrom("yaml", "environment");
   await fc.assert(
-    fc.asyncProperty(level, level, level, style, async (flag, environment, file, fileStyle) => {
+    fc.property(level, level, level, style, async (flag, environment, file, fileStyle) => {
       const other = fileStyle === "yaml" ? "max-wals: 5\n" : "ETCD_MAX_WALS=5\n";
       const line = fileStyle === "yaml" ? `name: ${file}\n` : `ETCD_NAME=${file}\n`;
       const { settings, provenance, warnings } = await runIn({

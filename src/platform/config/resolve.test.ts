@@ -93,7 +93,7 @@ test("with any input, startup continues or fails with a ConfigError", async () =
     value,
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(argument, { maxLength: 4 }), value, async (argv, name) => {
+    fc.property(fc.array(argument, { maxLength: 4 }), value, async (argv, name) => {
       try {
         await resolveIn({ argv, env: { ETCD_NAME: name } });
       } catch (error) {

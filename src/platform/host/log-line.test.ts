@@ -52,9 +52,9 @@ test("long strings, long arrays and deep nesting are cut", () => {
   assert.doesNotMatch(json({ deep }), /bottom/);
 });
 
-test("any fields make one line of valid JSON", () => {
+test("any fields make one line of valid JSON", async () => {
   const value = fc.oneof(fc.string({ unit: "binary" }), fc.double(), fc.boolean(), fc.constant(null));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), value, (msg, field) => {
       const line = encodeLogLine({ ...head, msg, fields: { field } }, "json");
       assert.equal(line.includes("\n"), false);

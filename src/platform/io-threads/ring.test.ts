@@ -12,7 +12,7 @@ function readNext(ring: Ring): Entry | undefined {
   return found[0];
 }
 
-test("a ring is a queue that never rejects a record while it is empty, also where its counters wrap around", () => {
+test("a ring is a queue that never rejects a record while it is empty, also where its counters wrap around", async () => {
   const bytes = 256;
   const record = fc.tuple(fc.nat(254), fc.nat(), fc.uint8Array({ maxLength: bytes / 2 - 8, size: "max" }));
   const steps = fc.array(fc.option(record, { freq: 2 }), { maxLength: 200, size: "max" });
@@ -35,5 +35,5 @@ test("a ring is a queue that never rejects a record while it is empty, also wher
     assert.deepEqual(read, expected);
     for (const entry of [...queued, undefined]) assert.deepEqual(readNext(reader), entry);
   });
-  fc.assert(property, { numRuns: byTier({ gate: 200, full: 1_000, explore: 5_000 }) });
+  await fc.assert(property, { numRuns: byTier({ gate: 200, full: 1_000, explore: 5_000 }) });
 });

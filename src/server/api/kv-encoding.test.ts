@@ -135,8 +135,8 @@ function encodeResponse<Result>(
   return into.subarray(4, size + 4);
 }
 
-test("a range response is byte for byte that of the generated codec", () => {
-  fc.assert(
+test("a range response is byte for byte that of the generated codec", async () => {
+  await fc.assert(
     fc.property(range, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = RangeResponse.encode({ ...message, header: header(result.revision) });
       assert.deepEqual(encodeResponse(rangeResponse, { header: stamp(result.revision), result }), wanted);
@@ -144,8 +144,8 @@ test("a range response is byte for byte that of the generated codec", () => {
   );
 });
 
-test("a put response is byte for byte that of the generated codec", () => {
-  fc.assert(
+test("a put response is byte for byte that of the generated codec", async () => {
+  await fc.assert(
     fc.property(put, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = PutResponse.encode({ ...message, header: header(result.revision) });
       assert.deepEqual(encodeResponse(putResponse, { header: stamp(result.revision), result }), wanted);
@@ -153,8 +153,8 @@ test("a put response is byte for byte that of the generated codec", () => {
   );
 });
 
-test("a delete response is byte for byte that of the generated codec", () => {
-  fc.assert(
+test("a delete response is byte for byte that of the generated codec", async () => {
+  await fc.assert(
     fc.property(deleteRange, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = DeleteRangeResponse.encode({ ...message, header: header(result.revision) });
       assert.deepEqual(encodeResponse(deleteRangeResponse, { header: stamp(result.revision), result }), wanted);
@@ -162,8 +162,8 @@ test("a delete response is byte for byte that of the generated codec", () => {
   );
 });
 
-test("the response of a transaction, however nested, is byte for byte that of the generated codec", () => {
-  fc.assert(
+test("the response of a transaction, however nested, is byte for byte that of the generated codec", async () => {
+  await fc.assert(
     fc.property(txn, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = TxnResponse.encode({ ...message, header: header(result.revision) });
       assert.deepEqual(encodeResponse(txnResponse, { header: stamp(result.revision), result }), wanted);
@@ -214,7 +214,7 @@ test("a response read in pieces of any size is the same", async () => {
   const pieces = fc.array(fc.integer({ min: 1, max: 100_000 }), { minLength: 1 });
   const kv = { pace: createPacer(new ManualClock()) };
   await fc.assert(
-    fc.asyncProperty(results, head, pieces, async (result, { stamp }, sizes) => {
+    fc.property(results, head, pieces, async (result, { stamp }, sizes) => {
       const { encoder, codec } = kinds[result.kind] as (typeof kinds)["txn"];
       const response = { header: stamp(result.revision), result: result as TxnResult };
       const whole = encodeResponse(encoder, response);

@@ -83,8 +83,8 @@ function lengthOf(bytes: Buffer): Buffer {
   return length < 0x80 ? Buffer.from([length]) : Buffer.from([(length & 0x7f) | 0x80, length >> 7]);
 }
 
-test("any input is decoded or rejected as without the count, or has too many operations", () => {
-  fc.assert(
+test("any input is decoded or rejected as without the count, or has too many operations", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.constantFrom(0x0a, 0x12, 0x1a, 0x22, 0, 1, 2, 3, 5, 8, 0x80, 0xff), { maxLength: 60 }),
       (array) => {

@@ -38,7 +38,7 @@ test("lists with the same URLs match in any order", async () => {
     fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
   );
   await fc.assert(
-    fc.asyncProperty(shuffled, async ([appliance, theirs]) => {
+    fc.property(shuffled, async ([appliance, theirs]) => {
       const listed = Object.fromEntries(appliance.map((port) => [`m${port}`, `http://a:${port}`]));
       const existing = Object.fromEntries(theirs.map((port) => [port, `http://a:${port}`]));
       const pairs = (await match(listed, existing)).split(",");

@@ -38,7 +38,7 @@ test("comparisons have the same results in one pass as singly", async () => {
   });
   const stepKeys = fc.constantFrom(1, 1_000);
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(key, value)), fc.array(compare), stepKeys, async (puts, drawn, stepKeys) => {
+    fc.property(fc.array(fc.tuple(key, value)), fc.array(compare), stepKeys, async (puts, drawn, stepKeys) => {
       const state = await filled(puts, { stepKeys });
       const keyTxn = new KeyTxn(state, { write: state.store.write(), budget: undefined });
       const compares = drawn.map((fields) => Compare.create(fields));

@@ -18,8 +18,8 @@ function contains({ key, end }: KeyRange, one: string): boolean {
   return one >= key && (end === "\0" || one < end);
 }
 
-test("a range is covered if each of its keys is in a granted range", () => {
-  fc.assert(
+test("a range is covered if each of its keys is in a granted range", async () => {
+  await fc.assert(
     fc.property(granted, range.filter(isGrantable), fc.integer({ min: 1, max: 3 }), (ranges, asked, parts) => {
       // If any key is missing, so is the first one or one right after a granted range.
       const behind = ranges.flatMap(({ key, end }) => (end === "" ? `${key}\0` : end));

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { DeadlineHeap, type HeapNode } from "./deadline-heap.ts";
 
-test("a heap returns the earliest item first after any additions and removals", () => {
+test("a heap returns the earliest item first after any additions and removals", async () => {
   const steps = fc.array(fc.record({ add: fc.boolean(), atMs: fc.nat(50), pick: fc.nat(1000) }), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (script) => {
       const heap = new DeadlineHeap<number>();
       const nodes: HeapNode<number>[] = [];

@@ -8,9 +8,9 @@ function spread(deadlines: readonly number[], perSecondMax: number): readonly nu
   return deadlines.map((deadline) => spreading.next(deadline));
 }
 
-test("spreading never moves deadlines earlier and keeps every second within the limit", () => {
+test("spreading never moves deadlines earlier and keeps every second within the limit", async () => {
   const deadlines = fc.array(fc.nat(5_000), { maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(deadlines, fc.integer({ min: 1, max: 20 }), (unsorted, perSecondMax) => {
       const before = unsorted.sort((a, b) => a - b);
       const after = spread(before, perSecondMax);

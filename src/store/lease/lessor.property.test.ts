@@ -28,8 +28,8 @@ const step = fc.oneof(
 
 const backend = await createMemoryBackend();
 
-test("the lessor behaves like a simple list of leases", () => {
-  fc.assert(
+test("the lessor behaves like a simple list of leases", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (script) => {
       let nowMs = 0;
       const lessor = new Lessor({

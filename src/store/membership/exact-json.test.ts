@@ -15,7 +15,7 @@ test("64-bit integers are read exactly, anywhere in the text", () => {
   });
 });
 
-test("output of JSON.stringify is read back, with integers as bigint", () => {
+test("output of JSON.stringify is read back, with integers as bigint", async () => {
   const leaf = fc.oneof(fc.string(), fc.boolean(), fc.constant(null), fc.constant(0.25));
   const { tree } = fc.letrec<{ tree: unknown }>((tie) => ({
     tree: fc.oneof(
@@ -24,7 +24,7 @@ test("output of JSON.stringify is read back, with integers as bigint", () => {
       fc.dictionary(fc.string(), tie("tree"), { maxKeys: 4, noNullPrototype: true }),
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(tree, (value) => {
       assert.deepEqual(parseExactJson(JSON.stringify(value)), JSON.parse(JSON.stringify(value)));
     }),

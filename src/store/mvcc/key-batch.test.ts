@@ -34,7 +34,7 @@ test("a batch returns its keys in order, and equal ones in order of arrival", as
   const batch = new KeyBatch();
   const keys = fc.oneof(fc.array(key, { maxLength: 60 }), fc.array(key, { minLength: 500, maxLength: 900 }));
   await fc.assert(
-    fc.asyncProperty(keys, async (texts) => {
+    fc.property(keys, async (texts) => {
       batch.clear();
       for (const [number, text] of texts.entries()) add(batch, text, number);
       // Sorting is stable.

@@ -39,8 +39,8 @@ function keysIn(index: KeyIndex): string[] {
   return listLeaves(index).flatMap((leaf) => leaf.ids.map((_, slot) => leaf.keys[slot]!));
 }
 
-test("the index behaves like a sorted array through puts, deletes and removals", () => {
-  fc.assert(
+test("the index behaves like a sorted array through puts, deletes and removals", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 6000, size: "max" }), nodeBytes, (steps, size) => {
       const index = new KeyIndex(new KeyTree(size));
       const reference = new Reference();

@@ -50,8 +50,8 @@ function encoded({ bytes, start, end }: Payload): Buffer {
   return bytes.subarray(start, end);
 }
 
-test("a key-value is encoded exactly as by the generated mvccpb.KeyValue codec", () => {
-  fc.assert(
+test("a key-value is encoded exactly as by the generated mvccpb.KeyValue codec", async () => {
+  await fc.assert(
     fc.property(pair, (fields) => {
       const reference = mvccpb.KeyValue.encode(
         mvccpb.KeyValue.create({
@@ -68,8 +68,8 @@ test("a key-value is encoded exactly as by the generated mvccpb.KeyValue codec",
   );
 });
 
-test("an encoded key-value is decoded, and the parts that the index needs are found", () => {
-  fc.assert(
+test("an encoded key-value is decoded, and the parts that the index needs are found", async () => {
+  await fc.assert(
     fc.property(pair, (fields) => {
       const payload = encode(fields);
       const { createRevision, modRevision, version } = fields;
@@ -86,8 +86,8 @@ test("an encoded key-value is decoded, and the parts that the index needs are fo
   );
 });
 
-test("keys_only is the same key-value with an empty value", () => {
-  fc.assert(
+test("keys_only is the same key-value with an empty value", async () => {
+  await fc.assert(
     fc.property(pair, (fields) => {
       const bare = withoutValue(encode(fields));
       assert.deepEqual(encoded(bare), encoded(encode({ ...fields, value: Buffer.alloc(0) })));
@@ -95,8 +95,8 @@ test("keys_only is the same key-value with an empty value", () => {
   );
 });
 
-test("a tombstone is a KeyValue with the key only", () => {
-  fc.assert(
+test("a tombstone is a KeyValue with the key only", async () => {
+  await fc.assert(
     fc.property(key, (name) => {
       const bytes = Buffer.alloc(tombstoneBytes(name));
       assert.equal(writeTombstone(bytes, name, 0), bytes.length);
@@ -108,8 +108,8 @@ test("a tombstone is a KeyValue with the key only", () => {
   );
 });
 
-test("bytes that are not a KeyValue are rejected", () => {
-  fc.assert(
+test("bytes that are not a KeyValue are rejected", async () => {
+  await fc.assert(
     fc.property(pair, fc.nat(), fc.nat(255), (fields, place, byte) => {
       const payload = encode(fields);
       payload.bytes[payload.start + (place % (payload.end - payload.start))] = byte;

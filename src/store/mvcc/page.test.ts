@@ -36,8 +36,8 @@ const records = fc
     return [...unique.values()].sort((a, b) => a.main - b.main || a.sub - b.sub);
   });
 
-test("a page returns its records and finds them by revision", () => {
-  fc.assert(
+test("a page returns its records and finds them by revision", async () => {
+  await fc.assert(
     fc.property(records, (all) => {
       const bytes = makePage(all);
       let offset = 0;

@@ -17,9 +17,9 @@ test("bytes that are not a revision key are not read as one", () => {
   assert.equal(readEtcdRevision(key)?.main, undefined);
 });
 
-test("revisions order as their encoded keys do", () => {
+test("revisions order as their encoded keys do", async () => {
   const revision = fc.record({ main: fc.maxSafeNat(), sub: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(revision, revision, (a, b) => {
       const bytes = Buffer.compare(encodeEtcdRevision(a), encodeEtcdRevision(b));
       assert.equal(Math.sign(compareRevisions(a, b)), bytes);
@@ -27,8 +27,8 @@ test("revisions order as their encoded keys do", () => {
   );
 });
 
-test("a revision round-trips through its key", () => {
-  fc.assert(
+test("a revision round-trips through its key", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), fc.nat(0xffff_ffff), (main, sub) => {
       const key = encodeEtcdRevision({ main, sub });
       assert.equal(key.readBigUInt64BE(0), BigInt(main));

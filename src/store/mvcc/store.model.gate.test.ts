@@ -333,7 +333,7 @@ const allSizes: readonly Sizes[] = [
 for (const sizes of allSizes) {
   test(`the store matches its model through crashes, restarts and compactions with ${sizes.pageCacheBytesMax} bytes of cache and segments of ${sizes.segmentBytes}`, async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(command, { minLength: 5, maxLength: 80, size: "max" }), async (commands) => {
+      fc.property(fc.array(command, { minLength: 5, maxLength: 80, size: "max" }), async (commands) => {
         const pair = new Pair(sizes);
         await pair.open();
         for (const step of commands) {

@@ -29,9 +29,9 @@ function expected(type: number, data: Buffer, crc: number): Buffer {
   return Buffer.concat([header, record, Buffer.alloc(pad)]);
 }
 
-test("records equal those of the generated codecs, with a running checksum", () => {
+test("records equal those of the generated codecs, with a running checksum", async () => {
   const any = fc.array(fc.oneof(anyEntry, anyState));
-  fc.assert(
+  await fc.assert(
     fc.property(any, fc.nat({ max: 0xffffffff }), (items, start) => {
       const encoder = new RecordEncoder(0);
       encoder.reset(start);

@@ -22,7 +22,7 @@ async function assertReadsOrRefuses(bytes: Buffer, size = bytes.length): Promise
 
 test("arbitrary bytes are read as a WAL or rejected as corrupt", async () => {
   const any = fc.uint8Array({ maxLength: 400 }).map((bytes) => Buffer.from(bytes));
-  await fc.assert(fc.asyncProperty(any, (bytes) => assertReadsOrRefuses(bytes, 4096)));
+  await fc.assert(fc.property(any, (bytes) => assertReadsOrRefuses(bytes, 4096)));
 });
 
 test("a WAL with bytes changed, removed or inserted is read or rejected as corrupt", async () => {
@@ -33,7 +33,7 @@ test("a WAL with bytes changed, removed or inserted is read or rejected as corru
     insert: fc.uint8Array({ maxLength: 40 }),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
+    fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
       let bytes = whole;
       for (const { at, remove, insert } of changes)
         bytes = Buffer.concat([bytes.subarray(0, at), insert, bytes.subarray(at + remove)]);

@@ -40,7 +40,7 @@ test("a snapshot survives saving and loading", async () => {
   });
   const data = fc.uint8Array().map((bytes) => Buffer.from(bytes));
   await fc.assert(
-    fc.asyncProperty(metadata, data, async (generated, bytes) => {
+    fc.property(metadata, data, async (generated, bytes) => {
       const { confState, ...at } = generated;
       const one: Snapshot = { data: bytes, metadata: { ...at, confState: { ...confState } } };
       const files = filesOn(await snapDisk());

@@ -112,7 +112,7 @@ test("watchers that catch up together or apart get the events of a plain scan, w
   const history = fc.array(writes, { minLength: 1, maxLength: 8 });
   const watches = fc.array(watch, { minLength: 1, maxLength: 6 });
   const cache = fc.constantFrom(0, 100_000, 1e9);
-  const property = fc.asyncProperty(history, watches, cache, async (shapes, requests, pageCacheBytesMax) => {
+  const property = fc.property(history, watches, cache, async (shapes, requests, pageCacheBytesMax) => {
     const fixture = await createWatchFixture({ pageCacheBytesMax });
     const { store, hub } = fixture;
     const scan = new PlainScan();

@@ -11,8 +11,8 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constant("find" as const), a: key }) },
 );
 
-test("an interval set finds the same as a search through all intervals", () => {
-  fc.assert(
+test("an interval set finds the same as a search through all intervals", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 100, maxLength: 500, size: "max" }), (script) => {
       const set = new IntervalSet<Interval>();
       const all: Interval[] = [];

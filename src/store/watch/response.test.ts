@@ -31,7 +31,7 @@ function payloadOf(kv: mvccpb.KeyValue): Payload {
   return { bytes: page, start: 6, end: 6 + encoded.length };
 }
 
-test("a response in pieces has the same bytes as from the codec", () => {
+test("a response in pieces has the same bytes as from the codec", async () => {
   const identity = fc.record({
     clusterId: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
     memberId: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
@@ -39,7 +39,7 @@ test("a response in pieces has the same bytes as from the codec", () => {
   });
   const watchIds = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
   const flags = fc.record({ prevKv: fc.boolean(), isFragment: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(changeCase, { maxLength: 5 }),
       fc.tuple(identity, revision, watchIds, flags),
@@ -87,9 +87,9 @@ test("a response in pieces has the same bytes as from the codec", () => {
   );
 });
 
-test("fragments contain all events in order, stay below the limit, and all but the last are marked", () => {
+test("fragments contain all events in order, stay below the limit, and all but the last are marked", async () => {
   const sizes = fc.array(fc.integer({ min: 4, max: 60 }), { minLength: 1, maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.integer({ min: 20, max: 200 }), (fieldSizes, bytesMax) => {
       const events = fieldSizes.map((size, index) => {
         const key = Buffer.alloc(Math.max(0, size - 4), index);

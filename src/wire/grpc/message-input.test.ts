@@ -34,12 +34,12 @@ function prefixed(message: Buffer): Buffer {
   return bytes;
 }
 
-test("messages arrive unchanged, however they are split or paused, and only the first stays reserved", () => {
+test("messages arrive unchanged, however they are split or paused, and only the first stays reserved", async () => {
   const message = fc
     .oneof(fc.nat(20), fc.nat(70_000))
     .chain((length) => fc.nat(255).map((byte) => Buffer.alloc(length, byte)));
   const cuts = fc.array(fc.tuple(fc.oneof(fc.nat(8), fc.nat(20_000)), fc.boolean()), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 5 }), cuts, (sent, sizes) => {
       const { input, messages, outcome, stream } = setUp(100_000);
       const body = Buffer.concat(sent.map(prefixed));

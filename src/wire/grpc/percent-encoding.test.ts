@@ -9,8 +9,8 @@ test("everything but printable ASCII is encoded byte by byte", () => {
   assert.equal(percentEncode("é\x7f"), "%C3%A9%7F");
 });
 
-test("decoding returns the original text", () => {
-  fc.assert(
+test("decoding returns the original text", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "grapheme" }), (text) => {
       const encoded = percentEncode(text);
       assert.match(encoded, /^[\x20-\x7e]*$/);

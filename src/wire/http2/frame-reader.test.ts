@@ -24,7 +24,7 @@ test("a frame's nine bytes are length, type, flags and stream, the reserved bit 
   assert.deepEqual(frames, [{ type: 1, flags: 5, streamId: 12, payload }]);
 });
 
-test("frames arrive unchanged, however they are split", () => {
+test("frames arrive unchanged, however they are split", async () => {
   const anyFrame = fc.record({
     type: fc.nat(255),
     flags: fc.nat(255),
@@ -32,7 +32,7 @@ test("frames arrive unchanged, however they are split", () => {
     payload: fc.oneof(fc.nat(3), fc.nat(16_384)).map((length) => Buffer.alloc(length, length)),
   });
   const cuts = fc.array(fc.oneof(fc.nat(10), fc.nat(20_000)), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyFrame, { maxLength: 5 }), cuts, (sent, sizes) => {
       const frames: Frame[] = [];
       const reader = readerInto(frames);

@@ -37,7 +37,7 @@ const anyFrame = fc
 
 test("random frames", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(anyFrame, { maxLength: 30 }), (frames) =>
+    fc.property(fc.array(anyFrame, { maxLength: 30 }), (frames) =>
       survives([clientPreface, frame(FrameType.settings, 0, 0, Buffer.alloc(0)), ...frames]),
     ),
     { numRuns: 400 },
@@ -46,7 +46,7 @@ test("random frames", async () => {
 
 test("random bytes", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 500 }), fc.boolean(), (bytes, hasPreface) =>
+    fc.property(fc.uint8Array({ maxLength: 500 }), fc.boolean(), (bytes, hasPreface) =>
       survives(hasPreface ? [clientPreface, Buffer.from(bytes)] : [Buffer.from(bytes)]),
     ),
     { numRuns: 200 },
@@ -83,7 +83,7 @@ test("a valid conversation with bytes changed, lost or duplicated, in chunks of 
     length: fc.integer({ min: 1, max: 12 }),
   });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(change, { maxLength: 4 }),
       fc.array(fc.integer({ min: 1, max: 200 }), { maxLength: 10 }),
       (changes, cuts) => {

@@ -155,7 +155,7 @@ test("invalid names and values are found", () => {
 const latin1 = fc.string({ unit: fc.integer({ min: 0, max: 255 }).map((n) => String.fromCharCode(n)) });
 const pairs = fc.array(fc.tuple(latin1, latin1), { maxLength: 20 });
 
-test("the decoder reads what the encoder writes, for any changes of the table", () => {
+test("the decoder reads what the encoder writes, for any changes of the table", async () => {
   const constants = [
     ["a", "1"],
     ["b", "2"],
@@ -170,7 +170,7 @@ test("the decoder reads what the encoder writes, for any changes of the table", 
     ),
     { maxLength: 20 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(blocks, (sequence) => {
       const encoder = new HpackEncoder(4096);
       const decoder = new HpackDecoder(http2Limits);
@@ -198,8 +198,8 @@ test("a constant list costs one byte per field from the second time on", () => {
   assert.deepEqual(Buffer.from(encoder.encode(trailers)), Buffer.from([0xbf, 0xbe]));
 });
 
-test("the decoder decodes any bytes or throws a compression error", () => {
-  fc.assert(
+test("the decoder decodes any bytes or throws a compression error", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 5 }), (blocks) => {
       const decoder = new HpackDecoder(http2Limits);
       try {

@@ -88,14 +88,14 @@ test("written callbacks run when the socket has written the bytes, not if it fai
   assert.equal(writes.length, 0);
 });
 
-test("connections that share a slab never see each other's bytes, and flushed bytes do not change", () => {
+test("connections that share a slab never see each other's bytes, and flushed bytes do not change", async () => {
   const action = fc.record({
     lineIndex: fc.nat(2),
     kind: fc.constantFrom("reserve", "append", "flush", "clear"),
     length: fc.oneof(fc.nat(50), fc.nat(20_000), fc.constant(70_000)),
     byte: fc.nat(255),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
       const slab = new Slab();
       const lines = [lineOf(slab), lineOf(slab), lineOf(slab)];

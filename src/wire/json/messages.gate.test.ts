@@ -24,12 +24,12 @@ function written(codec: unknown, message: unknown): string {
   return [...writeMessage(any, any.encode(message as never))].join("");
 }
 
-test("every request round-trips", () => {
+test("every request round-trips", async () => {
   const requests = Object.values(services).flatMap((service) =>
     Object.values(service).map(({ request }) => request as unknown as AnyCodec),
   );
   for (const codec of new Set(requests)) {
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(codec, { unknown: false }), (message) => {
         const again = read(codec, written(codec, message));
         assert.deepEqual(codec.encode(again), codec.encode(codec.decode(codec.encode(message))));
@@ -122,14 +122,14 @@ test("a large response is written in small pieces, in the field order of the .pr
   assert.equal(JSON.parse(text).kvs.length, 5_000);
 });
 
-test("a large message that arrives in slices of any size gives the same JSON as one that is converted whole", () => {
+test("a large message that arrives in slices of any size gives the same JSON as one that is converted whole", async () => {
   const { Event, KeyValue } = mvccpb;
   const keyValue = fc
     .record({ length: fc.oneof(fc.nat(50), fc.nat(200_000)), lease: fc.bigInt(0n, 2n ** 62n) })
     .map(({ length, lease }) => KeyValue.create({ key: Buffer.from("k"), value: Buffer.alloc(length, "xyz!"), lease }));
   const event = fc.record({ kv: keyValue, prevKv: keyValue }).map((fields) => Event.create(fields));
   const codec = etcdserverpb.WatchResponse as unknown as AnyCodec;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 4 }), fc.integer({ min: 500, max: 100_000 }), (events, sliceBytes) => {
       const { ResponseHeader, WatchResponse } = etcdserverpb;
       const header = ResponseHeader.create({ revision: 7 });

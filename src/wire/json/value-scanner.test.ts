@@ -65,9 +65,9 @@ for (const [text, ...wanted] of asGo) {
   });
 }
 
-test("the result does not depend on where the input is split", () => {
+test("the result does not depend on where the input is split", async () => {
   const part = fc.constantFrom(...'{}[],:"\\u1-.eE+ \n'.split(""), '"a"', "true", "12", '{"a":1}');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 12 }), fc.nat(), (parts, cut) => {
       const text = parts.join("");
       assert.deepEqual(valuesOf(text, cut % (text.length + 1)), valuesOf(text));

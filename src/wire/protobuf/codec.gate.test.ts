@@ -13,8 +13,8 @@ const sameHiddenClass: (a: object, b: object) => boolean = runInThisContext("(a,
 const runsPerMessage = 40;
 
 for (const codec of everyMessage) {
-  test(`${codec.name} is the same after encoding and decoding, unknown fields included`, () => {
-    fc.assert(
+  test(`${codec.name} is the same after encoding and decoding, unknown fields included`, async () => {
+    await fc.assert(
       fc.property(messageArbitrary(codec, { unknown: true }), (message) => {
         const bytes = codec.encode(message);
         assert.equal(bytes.length, codec.size(message));
@@ -140,17 +140,17 @@ function decodesOrRefuses(codec: AnyCodec, bytes: Buffer): void {
   }
 }
 
-test("hostile bytes are decoded or rejected with ProtobufError", () => {
+test("hostile bytes are decoded or rejected with ProtobufError", async () => {
   const edit = fc.tuple(fc.nat({ max: 3 }), fc.nat({ max: 4096 }), fc.nat({ max: 255 }));
   const edits = fc.array(edit, { minLength: 1, maxLength: 5 });
   for (const codec of everyMessage) {
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(codec, { unknown: true }), edits, (message, changes) => {
         decodesOrRefuses(codec, mutated(codec.encode(message), changes));
       }),
       { numRuns: runsPerMessage },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (noise) => {
         decodesOrRefuses(codec, Buffer.from(noise));
       }),

@@ -74,9 +74,9 @@ function toOurs(codec: AnyCodec, theirs: Readonly<Record<string, unknown>>): Any
 const shared = everyMessage.filter((codec) => root.lookup(codec.name) !== null);
 
 for (const codec of shared) {
-  test(`${codec.name} round-trips through protobufjs`, () => {
+  test(`${codec.name} round-trips through protobufjs`, async () => {
     const type = root.lookupType(codec.name);
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(codec, { unknown: false }), (message) => {
         const read = type.decode(codec.encode(message));
         assert.deepEqual(toOurs(codec, Object(read)), message, "protobufjs reads the appliance's encoding");

@@ -9,8 +9,8 @@ const anyText = fc.oneof(
   fc.string({ unit: fc.constantFrom("\ud800", "\udc00", "a"), maxLength: 40 }),
 );
 
-test("text is written with its length and encoded as by Node, including lone surrogates", () => {
-  fc.assert(
+test("text is written with its length and encoded as by Node, including lone surrogates", async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       const expected = Buffer.from(text, "utf8");
       assert.equal(sizeText(text), expected.length);

@@ -29,7 +29,7 @@ test("bigints are written as defined, at every boundary", () => {
   }
 });
 
-test("safe integers are written as defined, at every boundary and at random", () => {
+test("safe integers are written as defined, at every boundary and at random", async () => {
   const check = (value: number): void => {
     const expected = reference(BigInt(value));
     assert.equal(sizeVarint(value), expected.length, `size of ${value}`);
@@ -41,7 +41,7 @@ test("safe integers are written as defined, at every boundary and at random", ()
     assert.deepEqual(forwards.subarray(1, 1 + expected.length), expected);
   };
   for (const value of edges.map(Number)) if (Number.isSafeInteger(value)) check(value);
-  fc.assert(fc.property(fc.maxSafeInteger(), check));
+  await fc.assert(fc.property(fc.maxSafeInteger(), check));
 });
 
 test("numbers that are not safe integers are rejected", () => {

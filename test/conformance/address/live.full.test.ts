@@ -10,9 +10,9 @@ import { requireUpstream } from "../../support/upstream.ts";
 import { generateQuestions } from "./questions.ts";
 import { askAppliance, askGo } from "./verdicts.ts";
 
-test("the appliance and Go agree on new addresses", (t) => {
+test("the appliance and Go agree on new addresses", async (t) => {
   if (requireUpstream(t, "go") === undefined) return;
-  const questions = generateQuestions(testSeed, 20_000);
+  const questions = await generateQuestions(testSeed, 20_000);
   const expected = askGo(questions).split("\n");
   assert.deepEqual(
     askAppliance(questions)

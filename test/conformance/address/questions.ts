@@ -19,12 +19,13 @@ const spelling = fc.oneof(
   groups.map((list) => list.join(":")),
 );
 
-export function generateQuestions(seed: number, randomCount: number): string[] {
+export async function generateQuestions(seed: number, randomCount: number): Promise<string[]> {
+  const random = await fc.sample(spelling, { seed, numRuns: randomCount });
   const pairs = hosts.flatMap((host) => ports.map((port) => host + port));
   const urls = [...addresses.map(toUrl), "HTTP://10.0.0.1:02380", "https://10.0.0.1:2380", "http://10.0.0.1:1"];
   const lists = ["http://[::02]:1,http://[::1]:1", "http://[::01]:1,http://[::2]:1", "unix://10.0.0.1:2380"];
   return [
-    ...[...addresses, ...notAddresses, ...fc.sample(spelling, { seed, numRuns: randomCount })].map((ip) => `ip ${ip}`),
+    ...[...addresses, ...notAddresses, ...random].map((ip) => `ip ${ip}`),
     ...pairs.flatMap((pair) => [`split ${pair}`, `url http://${pair}`]),
     ...["HTTPS://a:1", "ftp://a:1", "a:1", "http:a:1", "http://a:1/", "http://a:1/v3"].map((url) => `url ${url}`),
     ...[...urls, ...lists].flatMap((one, at, all) => all.slice(0, at).map((other) => `same ${one} ${other}`)),

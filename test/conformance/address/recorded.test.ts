@@ -3,6 +3,6 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { addressRecordingFile, askAppliance, recordedQuestions } from "./verdicts.ts";
 
-test("addresses are parsed and compared as Go and upstream did", () => {
-  assert.equal(askAppliance(recordedQuestions()), readFileSync(addressRecordingFile, "utf8"));
+test("addresses are parsed and compared as Go and upstream did", async () => {
+  assert.equal(askAppliance(await recordedQuestions()), readFileSync(addressRecordingFile, "utf8"));
 });

@@ -37,4 +37,4 @@ export const addressRecordingFile = join(import.meta.dirname, "testdata/go-verdi
 
 export const recordedQuestions = () => generateQuestions(1, 200);
 
-export const recordAddressVerdicts = async () => askGo(recordedQuestions());
+export const recordAddressVerdicts = async () => askGo(await recordedQuestions());

@@ -61,7 +61,7 @@ test("random sequences with watchers get the same responses and events through a
   const lockstep = new Lockstep(await startSides(t));
   t.after(() => lockstep.close());
   let count = 0;
-  for (const operations of fc.sample(sequences.withWatch, { seed, numRuns: sequenceCount })) {
+  for (const operations of await fc.sample(sequences.withWatch, { seed, numRuns: sequenceCount })) {
     try {
       await runSequence(lockstep, operations);
     } catch (error) {

@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { fc } from "../../../src/platform/base/testing/fast-check.ts";
+import { checkProperty, fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { byTier, testSeed } from "../../../src/platform/base/testing/test-run.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
 import type { Revisions } from "../../conformance/random-requests.ts";
@@ -83,8 +83,8 @@ async function compareRequests(
     }
   };
   t.diagnostic(`seed ${run.seed}`);
-  const result = await fc.check(
-    fc.asyncProperty(fc.array(randomJson, { minLength: 10, maxLength: 40 }), async (requests) => {
+  const result = await checkProperty(
+    fc.property(fc.array(randomJson, { minLength: 10, maxLength: 40 }), async (requests) => {
       for (const request of requests) await compareRequest(request);
     }),
     // Earlier requests are part of the failing case, so shrinking would prove nothing.

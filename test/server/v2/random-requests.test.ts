@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../../src/platform/base/testing/fast-check.ts";
+import { checkProperty, fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstreamMinor } from "../../support/upstream.ts";
@@ -40,8 +40,8 @@ test("random requests to /v2/keys get the responses of upstream etcd", async (t)
     index = Math.max(index, Number(upstream.headers["x-etcd-index"] ?? 0));
   };
   t.diagnostic(`seed ${seed}`);
-  const result = await fc.check(
-    fc.asyncProperty(fc.array(randomV2, { minLength: 10, maxLength: 40 }), async (requests) => {
+  const result = await checkProperty(
+    fc.property(fc.array(randomV2, { minLength: 10, maxLength: 40 }), async (requests) => {
       for (const request of requests) await compareRequest(request);
     }),
     // Earlier requests are part of the failing case, so shrinking would prove nothing.

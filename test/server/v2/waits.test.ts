@@ -45,7 +45,7 @@ test("waiting clients get the same events as from upstream etcd", async (t) => {
   const both = await startPair(["--enable-v2"]);
   pair = both;
   const index = await levelIndexes([both.subject, both.upstream]);
-  const cases = fc.sample(
+  const cases = await fc.sample(
     fc.record({
       waits: fc.array(wait, { minLength: 8, maxLength: 8 }),
       writes: fc.array(randomWrite, { minLength: 60, maxLength: 60 }),

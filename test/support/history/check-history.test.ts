@@ -276,16 +276,16 @@ const someChoices = fc.array(fc.record({ what: fc.nat(6), key: fc.nat(3), slack:
   maxLength: 60,
 });
 
-test("everything that a correct store does is accepted", () => {
-  fc.assert(
+test("everything that a correct store does is accepted", async () => {
+  await fc.assert(
     fc.property(someChoices, (choices) => {
       assert.deepEqual(checkHistory(correctHistory(choices)), []);
     }),
   );
 });
 
-test("a lost, repeated or reverted revision is always found", () => {
-  fc.assert(
+test("a lost, repeated or reverted revision is always found", async () => {
+  await fc.assert(
     fc.property(someChoices, fc.nat(), (choices, pick) => {
       const { revisions, operations } = correctHistory(choices);
       const acknowledged = operations.filter(({ request, outcome }) => request.kind === "put" && outcome.kind === "ok");

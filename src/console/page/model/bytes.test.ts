@@ -6,8 +6,8 @@ import { parseBytes, showBytes } from "./escapes.ts";
 
 const anyBytes = fc.uint8Array({ maxLength: 40 }).map(fromArray);
 
-test("bytes round-trip through an array and through hex", () => {
-  fc.assert(
+test("bytes round-trip through an array and through hex", async () => {
+  await fc.assert(
     fc.property(anyBytes, (bytes) => {
       assert.equal(fromArray(toArray(bytes)), bytes);
       assert.equal(fromHex(toHex(bytes)), bytes);
@@ -24,9 +24,9 @@ test("the range end of a prefix sorts directly after all keys with that prefix",
   assert.equal(prefixEnd("" as ByteText), "\0");
 });
 
-test("a displayed key parses back to the same bytes", () => {
+test("a displayed key parses back to the same bytes", async () => {
   const texts = fc.string({ unit: "binary", maxLength: 20 }).map(fromText);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(anyBytes, texts), (bytes) => {
       const parsed = parseBytes(showBytes(bytes));
       assert.deepEqual(parsed, { kind: "bytes", bytes });

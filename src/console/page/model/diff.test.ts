@@ -10,8 +10,8 @@ function side(before: string, after: string, kind: "removed" | "added"): string 
   return lines.map(({ text }) => text).join("\n");
 }
 
-test("a difference contains both texts whole", () => {
-  fc.assert(
+test("a difference contains both texts whole", async () => {
+  await fc.assert(
     fc.property(texts, texts, (before, after) => {
       assert.equal(side(before, after, "removed"), before);
       assert.equal(side(before, after, "added"), after);

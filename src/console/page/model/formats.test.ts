@@ -5,8 +5,8 @@ import { type ByteText, fromText } from "./bytes.ts";
 import { detectFormats, editedForm } from "./formats.ts";
 import { compactJson, prettyPrintJson } from "./json-layout.ts";
 
-test("JSON keeps every token when it is pretty-printed and compacted", () => {
-  fc.assert(
+test("JSON keeps every token when it is pretty-printed and compacted", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const packed = JSON.stringify(value);
       assert.equal(prettyPrintJson(packed), JSON.stringify(value, null, 2));

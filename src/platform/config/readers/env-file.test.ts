@@ -33,8 +33,8 @@ test("values follow systemd's rules, not those of INI files", () => {
   }
 });
 
-test("any value reaches the setting unchanged", () => {
-  fc.assert(
+test("any value reaches the setting unchanged", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "binary", minLength: 1 }), (text) => {
       const value = text.replaceAll("'", "").replaceAll("\r", "") || "x";
       assert.equal(readEnvironmentFile(`ETCD_NAME='${value}'`, "f").givens[0]?.text, value);
@@ -81,8 +81,8 @@ test("a line with export applies, with a warning that systemd ignores it and wha
   }
 });
 
-test("any text can be read", () => {
+test("any text can be read", async () => {
   const word = fc.constantFrom("ETCD_NAME", "=", "__proto__", "[]", "[x]", "'", '"', "\\", "\n");
   const text = fc.array(fc.oneof(word, fc.string({ unit: "binary" }))).map((w) => w.join(""));
-  fc.assert(fc.property(text, (given) => void readEnvironmentFile(given, "f")));
+  await fc.assert(fc.property(text, (given) => void readEnvironmentFile(given, "f")));
 });

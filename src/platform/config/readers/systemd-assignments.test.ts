@@ -84,9 +84,9 @@ test("each assignment knows its line", () => {
   ]);
 });
 
-test("any value is unchanged in quotes of either kind", () => {
+test("any value is unchanged in quotes of either kind", async () => {
   const value = fc.string({ unit: "binary" }).map((text) => text.replaceAll("\r", ""));
-  fc.assert(
+  await fc.assert(
     fc.property(value, (text) => {
       const escaped = text.replace(/["\\`$]/g, "\\$&");
       assert.equal(valuesOf(`A="${escaped}"\n`).A, text);
@@ -96,9 +96,9 @@ test("any value is unchanged in quotes of either kind", () => {
   );
 });
 
-test("any text can be read", () => {
+test("any text can be read", async () => {
   const piece = fc.constantFrom("A", "=", "'", '"', "\\", "\n", "\r", " ", "#", ";", "x");
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),

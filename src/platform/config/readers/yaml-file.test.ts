@@ -135,11 +135,11 @@ test("an empty file has no settings", () => {
   }
 });
 
-test("any text is read or rejected with a ConfigError", () => {
+test("any text is read or rejected with a ConfigError", async () => {
   const known = fc.constantFrom(...settingByYamlPath.keys());
   const sign = fc.constantFrom(": ", "\n", "- ", "{", "}", "[", "]", "&a ", "*a", "? ", "|", "<<");
   const text = fc.array(fc.oneof(known, sign, fc.string())).map((words) => words.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (given) => {
       try {
         readYamlFile(given, "f");
@@ -151,9 +151,9 @@ test("any text is read or rejected with a ConfigError", () => {
   );
 });
 
-test("any tree of values is read or rejected with a ConfigError", () => {
+test("any tree of values is read or rejected with a ConfigError", async () => {
   const tree = fc.dictionary(fc.constantFrom(...settingByYamlPath.keys()), fc.jsonValue());
-  fc.assert(
+  await fc.assert(
     fc.property(tree, (value) => {
       try {
         readYamlFile(stringify(value), "f");

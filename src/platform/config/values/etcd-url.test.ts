@@ -56,11 +56,11 @@ test("only some lists may be empty", () => {
   assert.throws(() => urlList.parse(""), /no valid URLs given/);
 });
 
-test("any text is a URL or a ValueError, and the normal form does not change again", () => {
+test("any text is a URL or a ValueError, and the normal form does not change again", async () => {
   const nearUrl = fc
     .tuple(fc.constantFrom("http", "unix", "x", ""), fc.string(), fc.constantFrom(":1", ":", ""))
     .map(([scheme, middle, end]) => `${scheme}://${middle}${end}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), nearUrl), (text) => {
       try {
         const { href } = parseEtcdUrl(text);

@@ -39,6 +39,6 @@ test("64-bit numbers beyond 2^53 become the largest exact number", () => {
   assert.equal(int.parse("-9223372036854775808"), Number.MIN_SAFE_INTEGER);
 });
 
-test("every exact number survives writing and reading", () => {
-  fc.assert(fc.property(fc.maxSafeInteger(), (n) => assert.equal(int.parse(int.format(n)), n)));
+test("every exact number survives writing and reading", async () => {
+  await fc.assert(fc.property(fc.maxSafeInteger(), (n) => assert.equal(int.parse(int.format(n)), n)));
 });

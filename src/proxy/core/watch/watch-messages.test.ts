@@ -12,7 +12,7 @@ const event = fc
   .record({ kv: keyValue, prevKv: fc.option(keyValue, { nil: undefined }) })
   .map((fields) => mvccpb.Event.create(fields));
 
-test("the last revision of a response is found without decoding it, in pieces of any size", () => {
+test("the last revision of a response is found without decoding it, in pieces of any size", async () => {
   const property = fc.property(
     fc.array(event, { minLength: 1 }),
     fc.integer({ min: 1, max: 500 }),
@@ -28,5 +28,5 @@ test("the last revision of a response is found without decoding it, in pieces of
       assert.deepEqual([scanner.lastRevision, readEvents(message)!.lastRevision], [modRevision, modRevision]);
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -81,7 +81,7 @@ test("a range has the same result at once, in steps and from the store, with any
     maxCreateRevision: bound,
   });
   await fc.assert(
-    fc.asyncProperty(fields, fc.boolean(), fc.constantFrom(0, 100_000, 1e9), async (drawn, isCold, keptBytesMax) => {
+    fc.property(fields, fc.boolean(), fc.constantFrom(0, 100_000, 1e9), async (drawn, isCold, keptBytesMax) => {
       const request = RangeRequest.create(drawn);
       const expected = readAtOnce(warm.store, request);
       const largeReads = new LargeReads(new ManualClock(), keptBytesMax);
@@ -137,7 +137,7 @@ test("a range that cannot be sorted in memory at once has the same result in sev
     minModRevision: fc.constantFrom(0n, 45n),
   });
   await fc.assert(
-    fc.asyncProperty(fields, fc.boolean(), fc.boolean(), async (drawn, isCold, isAscending) => {
+    fc.property(fields, fc.boolean(), fc.boolean(), async (drawn, isCold, isAscending) => {
       const sortOrder = isAscending && drawn.sortTarget !== SortTarget.KEY ? SortOrder.ASCEND : SortOrder.DESCEND;
       const request = RangeRequest.create({ ...all, ...drawn, sortOrder });
       const expected = readAtOnce(warm.store, request);

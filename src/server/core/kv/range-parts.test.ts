@@ -69,7 +69,7 @@ test("the parts of a range make up its response, and none is large", async () =>
     key: fc.constantFrom("k", "k00000", "k01000", "x").map((text) => Buffer.from(text)),
   });
   await fc.assert(
-    fc.asyncProperty(fields, async (drawn) => {
+    fc.property(fields, async (drawn) => {
       const asked = request(drawn);
       const whole = await store.whenLoaded(() => store.range(rangeQuery(asked)));
       const parts = await restOf(await open(store, asked));

@@ -4,10 +4,10 @@ import { allocatedBy } from "../../../platform/base/testing/allocated-by.ts";
 import { fc } from "../../../platform/base/testing/fast-check.ts";
 import { ByteQueue } from "./byte-queue.ts";
 
-test("units of any size are read from chunks of any size", () => {
+test("units of any size are read from chunks of any size", async () => {
   const sizes = fc.array(fc.nat(9_000), { maxLength: 20 });
   const cuts = fc.array(fc.integer({ min: 1, max: 5_000 }), { minLength: 1, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, cuts, (unitSizes, chunkSizes) => {
       const total = unitSizes.reduce((sum, size) => sum + size, 0);
       const bytes = Buffer.from(Array.from({ length: total }, (_, i) => i % 251));

@@ -50,8 +50,8 @@ function through(encoder: StreamEncoder, decoder: StreamDecoder) {
   };
 }
 
-test("a message is unchanged after encoding and decoding", () => {
-  fc.assert(
+test("a message is unchanged after encoding and decoding", async () => {
+  await fc.assert(
     fc.property(anyMessage, (message) => {
       const bytes = encodeMessage(message);
       assertSame([decodeMessage(bytes, 0, bytes.length)], [message]);
@@ -59,8 +59,8 @@ test("a message is unchanged after encoding and decoding", () => {
   );
 });
 
-test("a message stream is read in any chunks, without its heartbeats", () => {
-  fc.assert(
+test("a message stream is read in any chunks, without its heartbeats", async () => {
+  await fc.assert(
     fc.property(fc.array(anyMessage, { maxLength: 6 }), chunkSizes, (messages, sizes) => {
       const received = through(messageStreamEncoder, new MessageStreamDecoder())(messages, sizes);
       assertSame(received, messages);
@@ -68,8 +68,8 @@ test("a message stream is read in any chunks, without its heartbeats", () => {
   );
 });
 
-test("a msgapp stream is read in any chunks, without its heartbeats", () => {
-  fc.assert(
+test("a msgapp stream is read in any chunks, without its heartbeats", async () => {
+  await fc.assert(
     fc.property(appends, chunkSizes, (messages, sizes) => {
       const encoder = new MsgAppEncoder(new EntryFrames());
       const decoder = new MsgAppDecoder({ from: 1n, to: 2n });
@@ -78,8 +78,8 @@ test("a msgapp stream is read in any chunks, without its heartbeats", () => {
   );
 });
 
-test("entries are encoded as by raftpb's codec", () => {
-  fc.assert(
+test("entries are encoded as by raftpb's codec", async () => {
+  await fc.assert(
     fc.property(anyMessage, ({ entries }) => {
       const parts = entries.map((entry) => {
         const data = entry.data.length === 0 ? undefined : entry.data;

@@ -23,20 +23,20 @@ function feed(decoder: StreamDecoder, chunks: readonly Buffer[]): void {
 
 const decoders = [() => new MsgAppDecoder({ from: 1n, to: 2n }), () => new MessageStreamDecoder()] as const;
 
-test("random bytes are rejected with the right error", () => {
+test("random bytes are rejected with the right error", async () => {
   const noise = fc.uint8Array({ maxLength: 2_000 }).map((array) => Buffer.from(array));
   // Lengths that start with zeros get further than others.
   const plausible = fc
     .array(fc.oneof(fc.constant(0), fc.constant(0), fc.nat(3), fc.nat(255)), { maxLength: 2_000 })
     .map((array) => Buffer.from(array));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(noise, plausible), chunkSizes, (bytes, sizes) => {
       for (const decoder of decoders) feed(decoder(), inChunks(bytes, sizes));
     }),
   );
 });
 
-test("streams with changed, missing or duplicate bytes are read or rejected", () => {
+test("streams with changed, missing or duplicate bytes are read or rejected", async () => {
   const damage = fc.array(
     fc.record({ at: fc.nat(), how: fc.constantFrom("change", "cut", "double"), byte: fc.nat(255) }),
     { minLength: 1, maxLength: 4 },
@@ -45,7 +45,7 @@ test("streams with changed, missing or duplicate bytes are read or rejected", ()
     fc.record({ which: fc.constant(0 as const), sent: appends }),
     fc.record({ which: fc.constant(1 as const), sent: fc.array(anyMessage, { maxLength: 4 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(messages, damage, chunkSizes, ({ which, sent }, damages, sizes) => {
       const encoder: StreamEncoder = which === 0 ? new MsgAppEncoder(new EntryFrames()) : messageStreamEncoder;
       let bytes = Buffer.concat(sent.flatMap((m) => encoder.encode(m)));

@@ -242,7 +242,7 @@ test("a large file is read in few large blocks, of which a limited number is cac
 test("a file with any bytes changed is read or rejected", async () => {
   const file = await image();
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 20 }), async (seed, changes) => {
+    fc.property(fc.nat(), fc.integer({ min: 1, max: 20 }), async (seed, changes) => {
       const random = new SeededRandom(seed);
       const broken = Buffer.from(file);
       for (let n = 0; n < changes; n++) {

@@ -41,9 +41,9 @@ test("a tree without a leaf is a bug of the caller", () => {
   assert.throws(() => build([]), InvariantError);
 });
 
-test("every branch has at least two children and fits its page if it has over three; all leaves are in order", () => {
+test("every branch has at least two children and fits its page if it has over three; all leaves are in order", async () => {
   const keyBytes = fc.constantFrom(4, 8, 17, 100, 240, 300, 600);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(keyBytes, { minLength: 1, maxLength: 300, size: "max" }), (sizes) => {
       const built = build(sizes.map((bytes, n) => keyOf(n, bytes)));
       assert.deepEqual(leavesBelow(built.root, built), [...sizes.keys()]);

@@ -48,7 +48,7 @@ async function assertRoundTrip(
 
 test("written records are read back, with pages of every size", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.dictionary(fc.string({ minLength: 1 }), records(900), { maxKeys: 4, noNullPrototype: true }),
       fc.constantFrom(512, 1024, 4096, 65_536),
       async (buckets, pageBytes) => {

@@ -48,9 +48,9 @@ test("small neighbours join a rewrite while the result fits one segment", () => 
   assert.deepEqual(choose(small(), small(), chosen({ liveRecords: 970 }), active), [1, 2]);
 });
 
-test("repeated rewrites of adjacent segments end, with the garbage within its limit", () => {
+test("repeated rewrites of adjacent segments end, with the garbage within its limit", async () => {
   const use = fc.record({ live: fc.oneof(fc.nat(1_000), fc.nat(3)), dead: fc.nat(1_000), isSealed: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(use, { maxLength: 30 }), (uses) => {
       const segments = uses.map(({ live, dead, isSealed }) => segment(live, dead, { isSealed }));
       const policy = { ...limits, active: segments.at(-1) };

@@ -8,8 +8,8 @@ const beforeAll = { main: 0, sub: -1 };
 const encodeSized = (sizes: readonly number[]): Buffer =>
   Buffer.concat(sizes.map((size, n) => encodePut(n + 2, Buffer.alloc(size, n))));
 
-test("blocks are full, have whole records, and exceed the limit only with a single record", () => {
-  fc.assert(
+test("blocks are full, have whole records, and exceed the limit only with a single record", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(3_000), fc.nat(2 * blockBytesMax)), { maxLength: 30 }), (sizes) => {
       const records = encodeSized(sizes);
       const blocks = [...cutBlocks(records)];
@@ -34,9 +34,9 @@ test("the check of records returns the last revision, or what is wrong", () => {
   assert.equal(checkRecords(Buffer.from(records).fill(1, 0, 1), beforeAll), "a main revision is not a safe integer");
 });
 
-test("changed or truncated records are rejected, or are still whole records", () => {
+test("changed or truncated records are rejected, or are still whole records", async () => {
   const sizes = fc.array(fc.nat(40), { minLength: 1, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.nat(), fc.nat(255), fc.boolean(), (all, place, byte, isCut) => {
       let bytes = encodeSized(all);
       if (isCut) bytes = bytes.subarray(0, place % bytes.length);
