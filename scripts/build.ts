@@ -21,12 +21,12 @@ import { parseArgs } from "node:util";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
 import { applianceVersion } from "../src/platform/base/version.ts";
 import { bundlePrograms } from "./build/bundle-programs.ts";
-import { findBundledPackages, writeLicenses } from "./build/bundled-packages.mjs";
-import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
-import { bundleConsolePage } from "./build/console-page.mjs";
+import { findBundledPackages, writeLicenses } from "./build/bundled-packages.ts";
+import { commitInside, findCommit, formatCommit } from "./build/commit.ts";
+import { bundleConsolePage } from "./build/console-page.ts";
 import { launcher } from "./build/launcher.ts";
 import { moveSourceMaps } from "./build/source-maps.ts";
-import { threadCodeFiles } from "./build/threads.mjs";
+import { threadCodeFiles } from "./build/threads.ts";
 import { throughLauncher, warmUp, warmUpMember } from "./build/warm-up.ts";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");

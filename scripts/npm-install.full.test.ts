@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmod, cp, mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { chmod, cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
@@ -100,7 +100,7 @@ async function assertWorking(place: Place): Promise<string> {
 }
 
 /** A project imports the library with types, which need nothing that the package does not bring. */
-async function assertUsable(place: Place, node: string): Promise<void> {
+async function assertUsable(place: Place): Promise<void> {
   await cp(join(root, "test/client/library/project"), place.cwd, { recursive: true });
   await writeFile(join(place.cwd, "package.json"), '{ "private": true, "type": "module" }\n');
   const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
@@ -108,9 +108,9 @@ async function assertUsable(place: Place, node: string): Promise<void> {
   // Without the types of Node, those of browsers have what the library needs.
   const browsers = ["--types", "", "--lib", "es2022,dom", "--noEmit"];
   await run(place, process.execPath, compiler, ...browsers);
-  const printed = await run(place, node, join("built", "main.js"));
+  const printed = await run(place, process.execPath, join("built", "main.js"));
   assert.deepEqual(printed.trim().split("\n"), ["stored 5", "seen 5", "locked 42", "refused FUTURE_REVISION useless"]);
-  assert.equal(await run(place, node, join("built", "common.cjs")), "closed\n");
+  assert.equal(await run(place, process.execPath, join("built", "common.cjs")), "closed\n");
 }
 
 /** Installs only the client, with the machine's own Node, and uses it with a member of the appliance in `appliance`. */
@@ -165,11 +165,8 @@ test("tarballs contain the programs, which run on the machine's own Node, and th
     ].sort(),
   );
   assert.equal(await assertWorking({ cwd, path: dirname(process.execPath) }), process.version);
-  await assertUsable({ cwd }, process.execPath);
+  await assertUsable({ cwd });
 
-  // The client's projects run on the machine's own Node, which may be too old for their member.
-  const shipped = join("node_modules", `node-linux-${process.arch}`);
-  await symlink(join(root, shipped), join(cwd, shipped));
   const pack = async (name: string) => {
     const outDir = await cleanDirectory(parent, name);
     return packClient({ outDir, work: outDir, epoch: 1_000_000_000 });
@@ -226,6 +223,5 @@ test("an installation from git builds the programs, and brings a Node if the mac
   assert.match(await run({ cwd }, "node_modules/.bin/etcd", "--version"), new RegExp(`^Git SHA: ${commit}$`, "m"));
   const shipped = manifest.optionalDependencies[`node-linux-${process.arch}`];
   assert.equal(await assertWorking({ cwd, path: await oldNode(parent) }), `v${shipped}`);
-  // The machine's own, which may be too old for the server and not for the library.
-  await assertUsable({ cwd }, "node");
+  await assertUsable({ cwd });
 });

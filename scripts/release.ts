@@ -4,7 +4,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { formatCommit } from "./build/commit.mjs";
+import { formatCommit } from "./build/commit.ts";
 import { buildFromSource } from "./build.ts";
 import { buildImage } from "./image/build-image.ts";
 import { buildPackage, packageFormats } from "./package/build-package.ts";

@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { freeAddress } from "../test/support/addresses.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
-import { createTerminalLog, isLogConfigured } from "./terminal-log.mjs";
+import { createTerminalLog, isLogConfigured } from "./terminal-log.ts";
 
 test("on a terminal, npm start prints where the member is, and Ctrl-C stops it", async (t) => {
   const directory = await temporaryDirectory(t);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Metafile } from "esbuild";
-import { findBundledPackages } from "./bundled-packages.mjs";
+import { findBundledPackages } from "./bundled-packages.ts";
 
 test("bundled packages are those with bytes in an output, by their place in the lock file", () => {
   const inputs = {

@@ -4,7 +4,7 @@ import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { createRepository } from "../release/testing-repository.ts";
-import { findCommit, formatCommit } from "./commit.mjs";
+import { findCommit, formatCommit } from "./commit.ts";
 
 test("a checkout reports its commit, marked if a file is changed or untracked", async (t) => {
   const { path, git } = await createRepository(t);

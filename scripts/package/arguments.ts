@@ -1,5 +1,5 @@
 // Arguments of the commands that build packages and images.
-import { findCommit } from "../build/commit.mjs";
+import { findCommit } from "../build/commit.ts";
 import { root } from "./identity.ts";
 
 /** SOURCE_DATE_EPOCH, or the time of the commit. */

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Commit, findCommit } from "../build/commit.mjs";
+import { type Commit, findCommit } from "../build/commit.ts";
 
 const shownChangesMax = 5;
 

@@ -13,7 +13,7 @@ interface Packing {
   readonly epoch: number;
 }
 
-/** Packs what scripts/prepare.mjs has built. The same files and time give the same results. */
+/** Packs what scripts/prepare.ts has built. The same files and time give the same results. */
 export async function packClient({ outDir, work, epoch }: Packing): Promise<{ archive: string; bundle: string }> {
   const cwd = join(root, "dist", "npm", "client");
   const name = `etcd-appliance-client-${identity.version}`;

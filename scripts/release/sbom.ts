@@ -1,6 +1,6 @@
 // The SBOM of a release, in CycloneDX 1.6. Each artefact is a component, and depends on the software that it contains.
 import { basename } from "node:path";
-import type { Commit } from "../build/commit.mjs";
+import type { Commit } from "../build/commit.ts";
 import { identity } from "../package/identity.ts";
 import type { Component } from "./components.ts";
 import { hashFile } from "./release-directory.ts";

@@ -1,7 +1,7 @@
 // The results of a commit's checks are kept in dist/checks/<commit>. Each seed of the full tier has a directory there,
 // and all explorations share one.
 import { join } from "node:path";
-import { findCommit, formatCommit } from "../build/commit.mjs";
+import { findCommit, formatCommit } from "../build/commit.ts";
 import { StepRecords } from "./step-records.ts";
 
 /** It differs from the gate's seed, so that the two tiers test different cases. */

@@ -1,7 +1,7 @@
 // The steps of the full tier and of the package tier. Each can run alone, and together they run every test file.
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { findCommit } from "../build/commit.mjs";
+import { findCommit } from "../build/commit.ts";
 import type { CachedChecks } from "./cached-checks.ts";
 import { hashFiles } from "./inputs.ts";
 import { keptDirectory, preparePackages } from "./packages.ts";

@@ -1,5 +1,5 @@
 // `etcd-appliance-client` and `etcd-appliance/client`: these exports are stable across releases. See
-// docs/reference/client.md. scripts/build/client-package.mjs also lists those that are values.
+// docs/reference/client.md. scripts/build/client-package.ts also lists those that are values.
 export type * from "./admin-types.ts";
 export { Client } from "./client.ts";
 export type * from "./client-options.ts";

@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
-import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { nodeFlags } from "../../platform/base/node-flags.mjs";
+import { nodeFlags } from "../../platform/base/node-flags.ts";
 
 /** The command that runs a member. */
 interface Program {
@@ -12,15 +11,12 @@ interface Program {
   readonly env: Readonly<Record<string, string>>;
 }
 
-const nodeMajorMin = 26;
-
-/** @param isUsual - the test passes no custom flags @throws {Error} if no suitable Node is found */
+/** @param isUsual - the test passes no custom flags */
 export function memberProgram(isUsual: boolean): Program {
-  const { node, version } = nodeProgram();
-  const files = findProgramFiles(isUsual, version);
+  const files = findProgramFiles(isUsual);
   const main = files.at(-1)!;
   return {
-    node,
+    node: process.execPath,
     args: [...nodeFlags, ...files],
     // The same environment as packaging/npm/launcher sets. Nothing is inherited from the test's process.
     env: {
@@ -33,14 +29,14 @@ export function memberProgram(isUsual: boolean): Program {
 
 /**
  * The preload options and the main file. In the package they are all in one directory, with a fast-starting build for
- * members without custom flags: see scripts/build/test-member.mjs. In the repository it is the build that `npm test`
+ * members without custom flags: see scripts/build/test-member.ts. In the repository it is the build that `npm test`
  * has made, or the source.
  */
-function findProgramFiles(isUsual: boolean, version: string): readonly string[] {
+function findProgramFiles(isUsual: boolean): readonly string[] {
   const here = dirname(fileURLToPath(import.meta.url));
   const packed = join(here, "etcd.js");
   if (existsSync(packed) && isUsual) {
-    const hasBytecode = existsSync(join(here, "compile-cache", `member-${version}`));
+    const hasBytecode = existsSync(join(here, "compile-cache", `member-${process.version}`));
     const saver = hasBytecode ? [] : ["--import", join(here, "save-bytecode.mjs")];
     return [...saver, join(here, "member.cjs")];
   }
@@ -48,20 +44,4 @@ function findProgramFiles(isUsual: boolean, version: string): readonly string[] 
   const build = process.env.APPLIANCE_TEST_BUILD;
   const main = build === undefined ? join(here, "../../bin/etcd.ts") : `${build}/lib/etcd/etcd.js`;
   return ["--import", join(here, "guard.ts"), main];
-}
-
-/** This process's Node, or the one that comes with the package if this one is too old for the server. */
-function nodeProgram(): { readonly node: string; readonly version: string } {
-  const { execPath, version } = process;
-  if (Number(process.versions.node.split(".")[0]) >= nodeMajorMin) return { node: execPath, version };
-  const name = `node-linux-${process.arch}`;
-  const require = createRequire(import.meta.url);
-  try {
-    const manifest = require.resolve(`${name}/package.json`);
-    const shipped = require(manifest) as { readonly version: string };
-    return { node: join(dirname(manifest), "bin", "node"), version: `v${shipped.version}` };
-  } catch (cause) {
-    const needs = `it requires Node ${nodeMajorMin}, but this is ${process.version}`;
-    throw new Error(`Cannot start etcd: ${needs}; the package ${name} is not installed`, { cause });
-  }
 }

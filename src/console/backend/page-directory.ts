@@ -13,7 +13,7 @@ export async function pageDirectory(): Promise<string> {
   if (existsSync(built)) return built;
   const root = join(here, "../../..");
   const directory = join(root, "dist", "console");
-  const script = join(root, "scripts", "build", "console-page.mjs");
+  const script = join(root, "scripts", "build", "console-page.ts");
   try {
     await promisify(execFile)(process.execPath, [script, directory]);
   } catch (cause) {

@@ -18,6 +18,5 @@ export function copyUnpooled(bytes: Buffer): Buffer {
 
 /** Frees a whole ArrayBuffer immediately. None of its views may be used afterwards. */
 export function freeMemory(buffer: ArrayBufferLike): void {
-  // Node.js 20 does not have this method.
-  if (buffer instanceof ArrayBuffer && "transfer" in buffer) buffer.transfer(0);
+  if (buffer instanceof ArrayBuffer) buffer.transfer(0);
 }

@@ -25,7 +25,7 @@ export * from "./marker-file.ts";
 export type { ClusterMember, ListedMember } from "./member.ts";
 export * from "./memory-account.ts";
 export * from "./memory-budget.ts";
-export * from "./node-flags.mjs";
+export * from "./node-flags.ts";
 export * from "./node-variables.ts";
 export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { nodeFlags } from "./node-flags.mjs";
+import { nodeFlags } from "./node-flags.ts";
 
 // The optimized code of `copyAll` depends on a callback that is garbage by the last call. Each copy moves its target
 // out of V8's heap, and these allocations cause the collection that invalidates the code.

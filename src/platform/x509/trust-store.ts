@@ -55,8 +55,7 @@ export class TrustStore {
 
 function readNodeCas(kind: "system" | "default"): Buffer[] {
   const tls = process.getBuiltinModule("node:tls");
-  // Node 20 cannot read the system's CAs.
-  const pems = tls.getCACertificates?.(kind) ?? tls.rootCertificates;
+  const pems = tls.getCACertificates(kind);
   return pems.flatMap((pem) => pemBlocks(Buffer.from(pem))).map(({ der }) => der);
 }
 

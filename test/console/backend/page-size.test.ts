@@ -3,7 +3,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { bundleConsolePage } from "../../../scripts/build/console-page.mjs";
+import { bundleConsolePage } from "../../../scripts/build/console-page.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 const packedBytesMax = 300_000;

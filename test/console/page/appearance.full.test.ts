@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { bundleConsolePage } from "../../../scripts/build/console-page.mjs";
+import { bundleConsolePage } from "../../../scripts/build/console-page.ts";
 import { usePage } from "./page-test.ts";
 import { putAll, startMember } from "./served-page.ts";
 

@@ -1,18 +1,16 @@
-// Bundles the console's page: `node scripts/build/console-page.mjs <directory>`. Plain JavaScript, as the npm package
-// is built on any Node.
+// Bundles the console's page: `node scripts/build/console-page.ts <directory>`.
 import { cp, mkdir, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
+import { join } from "node:path";
+import { build, type Metafile } from "esbuild";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
+const root = join(import.meta.dirname, "../..");
 const page = join(root, "src", "console", "page");
 
 /**
  * Writes index.html, icon.svg, main.js, main.css and what these load later. Replaces the directory.
  * @returns esbuild's list of what is inside
  */
-export async function bundleConsolePage(directory) {
+export async function bundleConsolePage(directory: string): Promise<Metafile> {
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory, { recursive: true });
   const { metafile } = await build({
@@ -37,4 +35,4 @@ export async function bundleConsolePage(directory) {
   return metafile;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await bundleConsolePage(process.argv[2]);
+if (import.meta.main) await bundleConsolePage(process.argv[2]!);

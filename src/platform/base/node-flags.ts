@@ -1,6 +1,5 @@
-// Node's flags for every form of every program: packages, tarball, image, npm package and `npm start`. This file is
-// JavaScript because the scripts that npm runs import it on any Node >= 20.
-export const nodeFlags = [
+// Node's flags for every form of every program: packages, tarball, image, npm package and `npm start`.
+export const nodeFlags: readonly string[] = [
   "--disable-warning=ExperimentalWarning",
   // Upstream ignores SIGUSR1. Node would open its debugger, in which any local account can run code.
   "--disable-sigusr1",
@@ -13,6 +12,6 @@ export const nodeFlags = [
 ];
 
 /** Completes a shell script of `packaging` that starts Node. */
-export function insertNodeFlags(script) {
+export function insertNodeFlags(script: string): string {
   return script.replaceAll("@NODE_FLAGS@", nodeFlags.join(" "));
 }

@@ -4,7 +4,8 @@
 // own run lib/etcd.js.
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { build, type Metafile, type Plugin } from "esbuild";
+import type { NpmBuild } from "./library.ts";
 
 /**
  * Code that is unreachable with the flags in src/client/test-member/throw-away-member.ts, and large packages that are
@@ -14,7 +15,7 @@ const leftOut = /\/(run-proxy|sub-programs|check-config|open-console|config-erro
 const packagesApart =
   /^(node-forge|@grpc\/grpc-js|yaml|bcrypt|@node-rs\/crc32|sd-notify|classic-level\/package\.json)$/;
 
-const memberAlone = {
+const memberAlone: Plugin = {
   name: "member-alone",
   setup({ onLoad, onResolve }) {
     onResolve({ filter: leftOut }, ({ path, kind }) =>
@@ -31,7 +32,7 @@ const memberAlone = {
 };
 
 /** `plugins`: those of the other programs. @returns esbuild's list of what is inside */
-export async function buildTestMember({ root, target, plugins }) {
+export async function buildTestMember({ root, target }: NpmBuild, plugins: readonly Plugin[]): Promise<Metafile> {
   const { metafile } = await build({
     absWorkingDir: root,
     stdin: {

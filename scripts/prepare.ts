@@ -1,15 +1,15 @@
 // Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no
 // TypeScript from an installed package. npm runs this after every installation here and before packing (script
-// `prepare`), on any Node >= 20.
+// `prepare`).
 import { chmod, mkdir, readFile, rm, writeFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { insertNodeFlags } from "../src/platform/base/node-flags.mjs";
-import { findBundledPackages, writeLicenses } from "./build/bundled-packages.mjs";
-import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
-import { threadCodeFiles, threadSources } from "./build/threads.mjs";
+import { basename, join } from "node:path";
+import type { Plugin } from "esbuild";
+import { insertNodeFlags } from "../src/platform/base/node-flags.ts";
+import { findBundledPackages, writeLicenses } from "./build/bundled-packages.ts";
+import { commitInside, findCommit, formatCommit } from "./build/commit.ts";
+import { threadCodeFiles, threadSources } from "./build/threads.ts";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..");
+const root = join(import.meta.dirname, "..");
 const target = join(root, "dist", "npm");
 const programs = ["etcd", "etcdctl", "etcdutl"];
 
@@ -20,7 +20,7 @@ const { build } = await import("esbuild").catch((error) => {
 });
 
 /** Each worker thread's code is a separate file: `x-code.ts` exports the location of `x-work.ts` as `xCode`. */
-const threadCodeBeside = {
+const threadCodeBeside: Plugin = {
   name: "thread-code-beside",
   setup({ onLoad }) {
     onLoad({ filter: threadCodeFiles }, ({ path }) => {
@@ -51,14 +51,14 @@ await build({
   plugins,
   logLevel: "warning",
 });
-const { bundleConsolePage } = await import("./build/console-page.mjs");
+const { bundleConsolePage } = await import("./build/console-page.ts");
 const page = await bundleConsolePage(join(target, "lib", "console"));
-const { buildLibrary } = await import("./build/library.mjs");
+const { buildLibrary } = await import("./build/library.ts");
 await buildLibrary({ root, target });
-const { buildClientPackage } = await import("./build/client-package.mjs");
-const client = await buildClientPackage({ root, target, commit });
-const { buildTestMember } = await import("./build/test-member.mjs");
-const member = await buildTestMember({ root, target, plugins });
+const { buildClientPackage } = await import("./build/client-package.ts");
+const client = await buildClientPackage({ root, target }, commit);
+const { buildTestMember } = await import("./build/test-member.ts");
+const member = await buildTestMember({ root, target }, plugins);
 const bundled = findBundledPackages([page, member, client]);
 await writeLicenses(join(target, "lib"), bundled);
 // Not packed: `npm run release` reads it for the SBOM.

@@ -3,13 +3,14 @@
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
-import { build } from "esbuild";
-import { findBundledPackages, writeLicenses } from "./bundled-packages.mjs";
+import { build, type Metafile, type Plugin } from "esbuild";
+import { findBundledPackages, writeLicenses } from "./bundled-packages.ts";
+import type { NpmBuild } from "./library.ts";
 
 const name = "etcd-appliance-client";
 
 /** An ES module has no `require`, and `createRequire` would fail once a user's bundler has turned it into CommonJS. */
-const importedBuiltins = {
+const importedBuiltins: Plugin = {
   name: "imported-builtins",
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^[\w:/]+$/ }, ({ kind, path }) =>
@@ -22,7 +23,7 @@ const importedBuiltins = {
 };
 
 /** grpc-js loads this package only for channelz's service and for ORCA. The library uses neither. */
-const withoutProtoLoader = {
+const withoutProtoLoader: Plugin = {
   name: "without-proto-loader",
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^@grpc\/proto-loader$/ }, ({ path }) => ({ path, namespace: "absent" }));
@@ -33,7 +34,7 @@ const withoutProtoLoader = {
 };
 
 /** A program with both packages has two copies of the file. Those of one build export the classes of the first. */
-function formatEntry(buildName) {
+function formatEntry(buildName: string): string {
   return `import * as own from "./src/client/library/index.ts";
 const shared = (globalThis[Symbol.for(${JSON.stringify(buildName)})] ??= own);
 export const { Client, EtcdError, compare, op } = shared;
@@ -44,7 +45,7 @@ export const { Client, EtcdError, compare, op } = shared;
  * Writes `<target>/lib/client.js`, and the package to `<target>/client`. `<target>/types` must exist.
  * @returns esbuild's metafile
  */
-export async function buildClientPackage({ root, target, commit }) {
+export async function buildClientPackage({ root, target }: NpmBuild, commit: string): Promise<Metafile> {
   const { version, license, engines } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
   const { metafile } = await build({
     absWorkingDir: root,
@@ -53,7 +54,7 @@ export async function buildClientPackage({ root, target, commit }) {
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node20",
+    target: "node26",
     plugins: [importedBuiltins, withoutProtoLoader],
     metafile: true,
     logLevel: "warning",

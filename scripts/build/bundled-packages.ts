@@ -1,14 +1,17 @@
-// The npm packages that a build ships, for THIRD-PARTY-LICENSES and the SBOM. Plain JavaScript, as the npm package is
-// built on any Node.
+// The npm packages that a build ships, for THIRD-PARTY-LICENSES and the SBOM.
 import { existsSync } from "node:fs";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import type { Metafile } from "esbuild";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
+const root = join(import.meta.dirname, "../..");
 
-export function findBundledPackages(metafiles) {
-  const found = new Set();
+/**
+ * The packages that have code in the outputs. Files that were read but dropped as unused do not count.
+ * @returns their keys in package-lock.json, such as `node_modules/a/node_modules/@b/c`, sorted
+ */
+export function findBundledPackages(metafiles: readonly Metafile[]): string[] {
+  const found = new Set<string>();
   for (const { inputs } of metafiles.flatMap(({ outputs }) => Object.values(outputs))) {
     for (const [path, { bytesInOutput }] of Object.entries(inputs)) {
       const match = /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(path);
@@ -18,7 +21,8 @@ export function findBundledPackages(metafiles) {
   return [...found].sort();
 }
 
-export async function writeLicenses(lib, paths) {
+/** Writes THIRD-PARTY-LICENSES into `lib`: the licences of bundled code require their text to be included. */
+export async function writeLicenses(lib: string, paths: readonly string[]): Promise<void> {
   const parts = [];
   for (const path of paths) {
     const directory = join(root, path);

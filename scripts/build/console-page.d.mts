@@ -1,3 +1,0 @@
-import type { Metafile } from "esbuild";
-
-export function bundleConsolePage(directory: string): Promise<Metafile>;

@@ -1,2 +1,0 @@
-export function isLogConfigured(args: readonly string[], env: NodeJS.ProcessEnv): boolean;
-export function createTerminalLog(cwd: string): (line: string) => string[];
