@@ -35,7 +35,7 @@ public final class Main {
         }
     }
 
-    public static void main(String[] args) {
+    void main(String[] args) {
         Program.run("agent HOST", args, arguments -> {
             BlockingQueue<Settings> changes = new LinkedBlockingQueue<>();
             Program.inBackground(() -> watchLoad(changes));

@@ -24,7 +24,7 @@ public final class Main {
         }
     }
 
-    public static void main(String[] args) {
+    void main(String[] args) {
         Program.run("configuration APPLICATION", args, arguments -> {
             try {
                 Follower.follow("/configuration/" + arguments[0] + "/", Main::apply);

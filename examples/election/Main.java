@@ -9,7 +9,7 @@ import shared.Session;
 
 /** Elects one node as the leader, and tells every node who it is. */
 public final class Main {
-    public static void main(String[] args) {
+    void main(String[] args) {
         Program.run("election NAME NODE", args, arguments -> {
             String name = "/elections/" + arguments[0];
             String node = arguments[1];
@@ -39,7 +39,7 @@ public final class Main {
 
     private static void observe(String name, String node) throws InterruptedException {
         AtomicReference<String> known = new AtomicReference<>(node);
-        Follower.follow(name + "/", (revision, candidates) -> {
+        Follower.follow(name + "/", (_, candidates) -> {
             // The oldest candidate leads. After the last one has gone, nobody does.
             String leader = candidates.values().stream().findFirst().orElse(known.get());
             if (!leader.equals(known.getAndSet(leader)) && !leader.equals(node)) {

@@ -18,7 +18,7 @@ import shared.Session;
 
 /** Does a job on one machine at a time, and continues where the last one stopped. */
 public final class Main {
-    public static void main(String[] args) {
+    void main(String[] args) {
         Program.run("lock JOB WORKER", args, arguments -> {
             try {
                 Program.forever("working on " + arguments[0], () -> takeTurn(arguments[0], arguments[1]));
@@ -59,8 +59,8 @@ public final class Main {
      */
     private static int nextStep(KV kv, ByteSequence lock, ByteSequence key) throws InterruptedException {
         List<KeyValue> read = answer(kv.get(key)).getKvs();
-        int step = read.isEmpty() ? 1 : Integer.parseInt(text(read.get(0).getValue())) + 1;
-        long known = read.isEmpty() ? 0 : read.get(0).getModRevision();
+        int step = read.isEmpty() ? 1 : Integer.parseInt(text(read.getFirst().getValue())) + 1;
+        long known = read.isEmpty() ? 0 : read.getFirst().getModRevision();
         boolean isWritten = answer(kv.txn()
             // The key of the lock is named after the lease, so nobody else can create it.
             .If(new Cmp(lock, Cmp.Op.GREATER, CmpTarget.createRevision(0)), new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(known)))

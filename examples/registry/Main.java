@@ -7,7 +7,7 @@ import shared.Session;
 
 /** Registers an instance of a service for as long as it runs, or follows the instances of a service. */
 public final class Main {
-    public static void main(String[] args) {
+    void main(String[] args) {
         Program.run("registry SERVICE ADDRESS|watch", args, arguments -> {
             String service = arguments[0];
             String address = arguments[1];
@@ -17,7 +17,7 @@ public final class Main {
                 Session.announce(prefix + address, address);
             }
             try {
-                Follower.follow(prefix, (revision, instances) -> {
+                Follower.follow(prefix, (_, instances) -> {
                     String addresses = String.join(" ", new TreeSet<>(instances.values()));
                     System.out.println(service + ": " + (addresses.isEmpty() ? "no instance" : addresses));
                 });

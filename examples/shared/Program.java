@@ -27,7 +27,7 @@ public final class Program {
             main.interrupt();
             try {
                 main.join();
-            } catch (InterruptedException impossible) {
+            } catch (InterruptedException _) {
                 // Nobody interrupts a shutdown hook.
             }
         }));
@@ -45,15 +45,13 @@ public final class Program {
 
     /** For what needs no cleaning up: it ends with the JVM. */
     public static void inBackground(Attempt work) {
-        Thread thread = new Thread(() -> {
+        Thread.ofPlatform().daemon().start(() -> {
             try {
                 work.run();
-            } catch (InterruptedException impossible) {
+            } catch (InterruptedException _) {
                 // Nobody interrupts it.
             }
         });
-        thread.setDaemon(true);
-        thread.start();
     }
 
     private static void fail(String message) {

@@ -43,9 +43,7 @@ func main() {
 	failed := 0
 	var running sync.WaitGroup
 	for range *clients {
-		running.Add(1)
-		go func() {
-			defer running.Done()
+		running.Go(func() {
 			for time.Since(start) < *duration {
 				begun := time.Now()
 				err := ask(*address, config, *byGrpc)
@@ -57,7 +55,7 @@ func main() {
 				}
 				mutex.Unlock()
 			}
-		}()
+		})
 	}
 	running.Wait()
 	sort.Float64s(took)
