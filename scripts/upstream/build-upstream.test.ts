@@ -17,7 +17,7 @@ async function withEnvironment(t: TestContext, path: string): Promise<string> {
 
 test("without Go the error says so, and the cache is unchanged", async (t) => {
   const cache = await withEnvironment(t, "/nowhere");
-  assert.throws(() => buildUpstream("3.6.16"), /Cannot run go get .* requires Go 1\.24 or later/);
+  assert.throws(() => buildUpstream("3.6.16"), /Cannot run go get .* requires Go 1\.27 or later/);
   assert.deepEqual(await readdir(cache), []);
 });
 

@@ -17,6 +17,12 @@ export function cacheDirectory(): string {
   return ETCD_UPSTREAM_CACHE ?? join(cache, "etcd-appliance", "upstream");
 }
 
+/**
+ * The toolchain in the go.mod of upstream 3.7.5, which `go` downloads. Its standard library is part of upstream's
+ * behaviour: Go 1.27 accepts other certificates, and has other messages for invalid JSON.
+ */
+export const upstreamToolchain = "go1.26.12";
+
 /** The programs of a version (`3.6.16`) are here once they are built. */
 export function upstreamDirectory(version: string): string {
   return join(cacheDirectory(), version);
@@ -36,12 +42,12 @@ export function moveIntoCache(built: string, directory: string): void {
 
 /** @throws {Error} With Go's output, if it fails. */
 function go(directory: string, args: readonly string[]): string {
-  const env = { ...process.env, GOFLAGS: "-mod=mod" };
+  const env = { ...process.env, GOFLAGS: "-mod=mod", GOTOOLCHAIN: upstreamToolchain };
   const { status, error, stdout, stderr } = spawnSync("go", args, { cwd: directory, env, encoding: "utf8" });
   const command = `go ${args.join(" ")}`;
   if (error !== undefined) {
     throw new Error(
-      `Cannot run ${command}: ${error.message}; building upstream etcd requires Go 1.24 or later (https://go.dev/dl) in the PATH`,
+      `Cannot run ${command}: ${error.message}; building upstream etcd requires Go 1.27 or later (https://go.dev/dl) in the PATH`,
     );
   }
   if (status !== 0) {

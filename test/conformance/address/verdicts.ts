@@ -1,5 +1,5 @@
 // What Go with upstream's packages, and the appliance, answer. Each line is `question => verdict`.
-import { execFileSync } from "node:child_process";
+
 import { join } from "node:path";
 import {
   canonicalHost,
@@ -11,11 +11,11 @@ import {
   parseIp,
   parseUrl,
 } from "../../../src/platform/address/index.ts";
+import { runWithUpstreamGo } from "../upstream-go.ts";
 import { generateQuestions } from "./questions.ts";
 
 export function askGo(questions: readonly string[]): string {
-  const options = { cwd: join(import.meta.dirname, "go-verdicts"), input: questions.join("\n"), maxBuffer: 2 ** 28 };
-  return execFileSync("go", ["run", "."], options).toString();
+  return runWithUpstreamGo(join(import.meta.dirname, "go-verdicts"), questions.join("\n"));
 }
 
 export function askAppliance(questions: readonly string[]): string {

@@ -1,9 +1,9 @@
 // What upstream's loaders and the appliance's find in a file.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { parseIdentity, pemBlocks, readCertificates, TlsFileError } from "../../../src/platform/pem/index.ts";
 import { readRevocationList } from "../../../src/platform/tls/index.ts";
+import { runWithUpstreamGo } from "../upstream-go.ts";
 import { type EditedFile, type LoadRequest, listEditedFiles } from "./edited-files.ts";
 
 /** Blocks, subjects or revoked serial numbers; null if the file is rejected. */
@@ -14,8 +14,9 @@ export function loadWithGo(requests: readonly LoadRequest[]): Loaded[] {
     .map(({ kind, file, partner }) => ({ kind, file: file.toString("base64"), partner: partner?.toString("base64") }))
     .map((request) => JSON.stringify(request))
     .join("\n");
-  const options = { cwd: join(import.meta.dirname, "go-loaders"), input, maxBuffer: 2 ** 28 };
-  const lines = execFileSync("go", ["run", "."], options).toString().trimEnd().split("\n");
+  const lines = runWithUpstreamGo(join(import.meta.dirname, "go-loaders"), input)
+    .trimEnd()
+    .split("\n");
   assert.equal(lines.length, requests.length);
   return lines.map((line) => JSON.parse(line) as Loaded);
 }

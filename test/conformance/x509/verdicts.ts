@@ -1,21 +1,22 @@
 // The verdicts of Go and of the appliance on generated chains.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { CertificateError, TrustStore, verifyPeer } from "../../../src/platform/x509/index.ts";
+import { runWithUpstreamGo } from "../upstream-go.ts";
 import { type GeneratedChain, generateChains } from "./generate-chains.ts";
 
 export const accepted = "accepted";
 
-/** `accepted`, or Go's error. Downloads the version of Go in go.mod if this one is older. */
+/** `accepted`, or Go's error. */
 export function askGo(chains: readonly GeneratedChain[]): string[] {
   const encode = (certificates: readonly Buffer[]) => certificates.map((der) => der.toString("base64"));
   const input = chains
     .map((chain) => JSON.stringify({ ...chain, presented: encode(chain.presented), trusted: encode(chain.trusted) }))
     .join("\n");
-  const options = { cwd: join(import.meta.dirname, "go-verdicts"), input, maxBuffer: 2 ** 28 };
-  const lines = execFileSync("go", ["run", "."], options).toString().trimEnd().split("\n");
+  const lines = runWithUpstreamGo(join(import.meta.dirname, "go-verdicts"), input)
+    .trimEnd()
+    .split("\n");
   assert.equal(lines.length, chains.length);
   return lines.map((line) => line.slice(1, -1));
 }

@@ -1,3 +1,4 @@
 module go-verdicts
 
-go 1.26.8
+// The versions are those of upstream's release: see ../../upstream-go.ts.
+go 1.26.12
