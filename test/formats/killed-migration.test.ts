@@ -11,7 +11,7 @@ import { compileRecorder, killRecorded, RecordedDirectory } from "../store/crash
 import type { FileOperation } from "../store/crash-states/recorder/trace.ts";
 import { Replay } from "../store/crash-states/replay.ts";
 import { MemberProcess } from "../store/durability/member-process.ts";
-import { hasCompiler } from "../support/preload-library.ts";
+import { hasCompiler, noCompiler } from "../support/preload-library.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { type Contents, contentsOf, endings } from "./contents.ts";
 import { isRelease, migratedArchives, unpack } from "./samples.ts";
@@ -31,7 +31,7 @@ for (const archive of migratedArchives) {
   const flags = isRelease(archive) ? ["--enable-v2"] : [];
   for (const ending of endings) {
     test(`${archive}: a ${ending} member has all its data after a kill during the migration`, async (t) => {
-      if (!hasCompiler()) return skipOutsideCi(t, "there is no C compiler (cc): apt-get install gcc");
+      if (!hasCompiler()) return skipOutsideCi(t, noCompiler);
       const directory = await unpack(t, archive);
       const expected: Contents = JSON.parse(readFileSync(join(directory, `${ending}.json`), "utf8"));
       const recorded = new RecordedDirectory(compileRecorder(directory), join(directory, "recorded"));

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { shellQuote } from "../../src/platform/base/shell-quote.ts";
 import { runCommand } from "../support/command.ts";
 import { ownCommand } from "../support/own-command.ts";
-import { compileLibrary, hasCompiler } from "../support/preload-library.ts";
+import { compileLibrary, hasCompiler, noCompiler } from "../support/preload-library.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
@@ -17,7 +17,7 @@ const kernel = "/usr/bin/linux.uml";
 test("a member with 256 MiB survives 500 watchers that do not read, and serves one that does", async (t) => {
   if (process.arch !== "x64") return t.skip("user-mode Linux needs x64");
   if (!existsSync(kernel)) return skipOutsideCi(t, "user-mode-linux is not installed");
-  if (!hasCompiler()) return skipOutsideCi(t, "cc is not installed");
+  if (!hasCompiler()) return skipOutsideCi(t, noCompiler);
   const directory = await temporaryDirectory(t);
   const guest = [process.execPath, join(import.meta.dirname, "cgroup-v2-guest.ts")];
   // The guest has its own timeout, because killing the kernel would leave its helper processes behind.

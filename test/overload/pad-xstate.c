@@ -12,10 +12,10 @@
 long padded_ptrace(int request, pid_t pid, void *address, void *data) __asm__("ptrace");
 
 long padded_ptrace(int request, pid_t pid, void *address, void *data) {
-  static __typeof__(&ptrace) original;
+  static typeof(&ptrace) original;
   // The guest's kernel has small stacks. Only one of its threads restores registers, always with the same length.
   static char area[65536];
-  if (original == NULL) original = (__typeof__(&ptrace))dlsym(RTLD_NEXT, "ptrace");
+  if (original == nullptr) original = (typeof(&ptrace))dlsym(RTLD_NEXT, "ptrace");
   if (request != PTRACE_SETREGSET || address != (void *)NT_X86_XSTATE) return original(request, pid, address, data);
   const struct iovec *registers = data;
   memcpy(area, registers->iov_base, registers->iov_len);

@@ -1,6 +1,7 @@
 // Programs at a real terminal, through Python's pty module.
 import { fileURLToPath } from "node:url";
 import { type CommandOptions, Conversation } from "./command.ts";
+import { findPython } from "./python.ts";
 
 const driver = fileURLToPath(new URL("./terminal.py", import.meta.url));
 
@@ -16,7 +17,7 @@ export class Terminal {
   readonly #conversation: Conversation;
 
   constructor(program: string, args: readonly string[], options: Pick<CommandOptions, "env"> = {}) {
-    this.#conversation = new Conversation("/usr/bin/python3", [driver, program, ...args], options);
+    this.#conversation = new Conversation(findPython(), [driver, program, ...args], options);
   }
 
   /** Types keys. */

@@ -1,5 +1,5 @@
 // Upstream programs that tests compare with. Where one is missing its tests are reported as skipped, by name; in CI
-// they fail instead, because there .ci/run installs all of them.
+// they fail instead, because there .ci/run installs or requires all of them.
 //
 // ETCD_UPSTREAM names another etcd than Debian's, with etcdctl beside it, as `npm run upstream`
 // builds them.
@@ -17,7 +17,8 @@ import { skipOutsideCi } from "./skip.ts";
 interface UpstreamProgram {
   /** With a probe, it may be a name in PATH. */
   readonly path: string;
-  readonly debianPackage: string;
+  /** How to get it. */
+  readonly remedy: string;
   /** A command that succeeds only where the program is complete. */
   readonly probe?: readonly string[];
 }
@@ -29,16 +30,16 @@ const etcdutl = join(dirname(upstreamEtcd), "etcdutl");
 export const upstreamSnapshotTool = existsSync(etcdutl) ? etcdutl : upstreamEtcdctl;
 
 const programs = {
-  etcd: { path: upstreamEtcd, debianPackage: "etcd-server" },
-  etcdctl: { path: upstreamEtcdctl, debianPackage: "etcd-client" },
+  etcd: { path: upstreamEtcd, remedy: "apt-get install etcd-server" },
+  etcdctl: { path: upstreamEtcdctl, remedy: "apt-get install etcd-client" },
   /** Debian installs python3-etcd3 for its own interpreter only. */
-  "python3-etcd3": { path: "/usr/bin/python3", debianPackage: "python3-etcd3", probe: ["-c", "import etcd3"] },
-  python3: { path: "/usr/bin/python3", debianPackage: "python3" },
-  "python3-venv": { path: "/usr/bin/python3", debianPackage: "python3-venv", probe: ["-c", "import ensurepip"] },
-  openssl: { path: "openssl", debianPackage: "openssl", probe: ["version"] },
-  curl: { path: "curl", debianPackage: "curl", probe: ["--version"] },
-  go: { path: "go", debianPackage: "golang-go", probe: ["version"] },
-  h2load: { path: "/usr/bin/h2load", debianPackage: "nghttp2-client" },
+  "python3-etcd3": { path: "/usr/bin/python3", remedy: "apt-get install python3-etcd3", probe: ["-c", "import etcd3"] },
+  python3: { path: "python3", remedy: "install Python 3.15", probe: ["--version"] },
+  "python3-venv": { path: "python3", remedy: "install Python 3.15", probe: ["-c", "import ensurepip"] },
+  openssl: { path: "openssl", remedy: "apt-get install openssl", probe: ["version"] },
+  curl: { path: "curl", remedy: "apt-get install curl", probe: ["--version"] },
+  go: { path: "go", remedy: "install Go 1.27 from https://go.dev/dl", probe: ["version"] },
+  h2load: { path: "/usr/bin/h2load", remedy: "apt-get install nghttp2-client" },
 } as const satisfies Record<string, UpstreamProgram>;
 
 export type UpstreamName = keyof typeof programs;
@@ -64,9 +65,9 @@ function isInstalled(name: UpstreamName): boolean {
  * @throws {Error} If it is missing and CI is set.
  */
 export function requireUpstream(t: TestContext, name: UpstreamName): string | undefined {
-  const { path, debianPackage } = programs[name];
+  const { path, remedy } = programs[name];
   if (isInstalled(name)) return path;
-  skipOutsideCi(t, `${name} is missing (${path}): apt-get install ${debianPackage}`);
+  skipOutsideCi(t, `${name} is missing (${path}): ${remedy}`);
   return undefined;
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
-import { hasCompiler } from "../../support/preload-library.ts";
+import { hasCompiler, noCompiler } from "../../support/preload-library.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { type Harness, openHarness } from "./harness.ts";
@@ -16,7 +16,7 @@ let opened: Promise<Harness> | undefined;
 after(async () => (await opened)?.dispose());
 
 async function checkAll(t: TestContext, chosen: readonly Workload[]): Promise<void> {
-  if (!hasCompiler()) return skipOutsideCi(t, "there is no C compiler (cc): apt-get install gcc");
+  if (!hasCompiler()) return skipOutsideCi(t, noCompiler);
   opened ??= openHarness();
   const harness = await opened;
   const wrong: string[] = [];

@@ -4,11 +4,11 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "../../support/cluster/eventually.ts";
-import { compileLibrary, hasCompiler } from "../../support/preload-library.ts";
+import { compileLibrary, hasCompiler, noCompiler } from "../../support/preload-library.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { MemberProcess } from "./member-process.ts";
 
-const skip = process.env.CI === undefined && !hasCompiler() && "cc is not installed";
+const skip = process.env.CI === undefined && !hasCompiler() && noCompiler;
 
 test("a member whose disk quota is exceeded rejects writes, and resumes when it is raised", { skip }, async (t) => {
   const directory = await temporaryDirectory(t);

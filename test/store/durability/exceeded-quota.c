@@ -10,5 +10,5 @@ ssize_t pwrite64(int fd, const void *bytes, size_t length, off64_t position) {
     errno = EDQUOT;
     return -1;
   }
-  return ((__typeof__(&pwrite64))dlsym(RTLD_NEXT, "pwrite64"))(fd, bytes, length, position);
+  return ((typeof(&pwrite64))dlsym(RTLD_NEXT, "pwrite64"))(fd, bytes, length, position);
 }

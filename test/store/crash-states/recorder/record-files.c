@@ -49,14 +49,14 @@ static volatile sig_atomic_t is_ending;
 
 /** libc's `syscall`, as this file defines its own. */
 typedef long system_call(long, ...);
-static system_call *libc_syscall(void) {
+static system_call *libc_syscall() {
   static system_call *found;
   if (!found) found = (system_call *)dlsym(RTLD_NEXT, "syscall");
   return found;
 }
 #define kernel libc_syscall()
 
-static void unlock(void) {
+static void unlock() {
   pthread_mutex_unlock(&lock);
   if (is_ending) raise(SIGKILL);
 }
@@ -68,44 +68,44 @@ static void end_between_changes(int signal) {
   if (pthread_mutex_trylock(&lock) == 0) raise(SIGKILL);
 }
 
-__attribute__((constructor)) static void begin(void) {
+[[gnu::constructor]] static void begin() {
   const char *path = getenv("RECORD_TRACE");
   directory = getenv("RECORD_DIRECTORY");
   if (!path || !directory) return;
   int fd = kernel(SYS_openat, AT_FDCWD, path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   trace = fcntl(fd, F_DUPFD_CLOEXEC, trace_fd_min);
   kernel(SYS_close, fd);
-  sigaction(SIGRTMAX, &(struct sigaction){.sa_handler = end_between_changes, .sa_flags = SA_RESTART}, NULL);
+  sigaction(SIGRTMAX, &(struct sigaction){.sa_handler = end_between_changes, .sa_flags = SA_RESTART}, nullptr);
 }
 
-static uint64_t now(void) {
+static uint64_t now() {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
   return time.tv_sec * 1000000000ull + time.tv_nsec;
 }
 
-static int is_below(const char *path) {
+static bool is_below(const char *path) {
   size_t length = strlen(directory);
   return !strncmp(path, directory, length) && (path[length] == '/' || path[length] == 0);
 }
 
 /** Whether this is an existing path below the directory; `path` becomes the absolute path. */
-static int finds(int at, const char *name, char path[PATH_MAX]) {
-  if (trace < 0) return 0;
+static bool finds(int at, const char *name, char path[PATH_MAX]) {
+  if (trace < 0) return false;
   char given[PATH_MAX + 32];
   if (name[0] == '/' || at == AT_FDCWD)
     snprintf(given, sizeof given, "%s", name);
   else
     snprintf(given, sizeof given, "/proc/self/fd/%d/%s", at, name);
   int before = errno;
-  int found = realpath(given, path) != NULL && is_below(path);
+  bool found = realpath(given, path) != nullptr && is_below(path);
   errno = before;
   return found;
 }
 
 /** The same for an open file, whatever its current name. */
-static int holds(int fd, char path[PATH_MAX]) {
-  if (trace < 0 || fd < 0) return 0;
+static bool holds(int fd, char path[PATH_MAX]) {
+  if (trace < 0 || fd < 0) return false;
   char link[32];
   int before = errno;
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
@@ -140,13 +140,13 @@ static void append_name(enum kind kind, uint64_t time, const char *path) {
   struct stat found = {0};
   if (kind != REMOVE) stat(path, &found);
   struct record record = {.kind = kind, .name_bytes = strlen(path), .time_ns = time, .inode = found.st_ino};
-  append(record, path, NULL, 0);
+  append(record, path, nullptr, 0);
 }
 
 static void append_names(enum kind kind, uint64_t time, const char *from, const char *to) {
   char names[2 * PATH_MAX];
   int length = snprintf(names, sizeof names, "%s%c%s", from, 0, to);
-  append((struct record){.kind = kind, .name_bytes = length, .time_ns = time}, names, NULL, 0);
+  append((struct record){.kind = kind, .name_bytes = length, .time_ns = time}, names, nullptr, 0);
 }
 
 // Opening
@@ -162,7 +162,7 @@ static int open_recorded(int at, const char *name, int flags, mode_t mode) {
     if (!existed)
       append_name(CREATE, time, path);
     else if (flags & O_TRUNC)
-      append((struct record){.kind = RESIZE, .time_ns = time, .inode = inode_of(fd)}, NULL, NULL, 0);
+      append((struct record){.kind = RESIZE, .time_ns = time, .inode = inode_of(fd)}, nullptr, nullptr, 0);
   }
   unlock();
   return fd;
@@ -193,13 +193,13 @@ int openat64(int at, const char *name, int flags, ...) {
 
 // Writing
 
-static int is_zeros(const struct iovec *data, int parts) {
+static bool is_zeros(const struct iovec *data, int parts) {
   for (int part = 0; part < parts; part++) {
     const char *bytes = data[part].iov_base;
     size_t length = data[part].iov_len;
-    if (length > 0 && (bytes[0] || memcmp(bytes, bytes + 1, length - 1))) return 0;
+    if (length > 0 && (bytes[0] || memcmp(bytes, bytes + 1, length - 1))) return false;
   }
-  return 1;
+  return true;
 }
 
 /** At `offset`, or at the current position if that is negative. */
@@ -219,7 +219,7 @@ static ssize_t write_recorded(int fd, const struct iovec *data, int parts, off_t
     record.kind = flags & O_DSYNC ? DURABLE_WRITE : WRITE;
     record.data_bytes = is_zeros(data, parts) ? 0 : written;
     int error = errno;
-    append(record, NULL, data, parts);
+    append(record, nullptr, data, parts);
     errno = error;
   }
   unlock();
@@ -243,7 +243,7 @@ ssize_t pwritev64(int fd, const struct iovec *data, int parts, off64_t offset) {
 static int resize(int fd, off_t length, int result) {
   char path[PATH_MAX];
   if (result == 0 && holds(fd, path))
-    append((struct record){.kind = RESIZE, .time_ns = now(), .inode = inode_of(fd), .length = length}, NULL, NULL, 0);
+    append((struct record){.kind = RESIZE, .time_ns = now(), .inode = inode_of(fd), .length = length}, nullptr, nullptr, 0);
   return result;
 }
 
@@ -348,13 +348,13 @@ static int sync_recorded(int fd, int data_only) {
   pthread_mutex_lock(&lock);
   struct record record = {
       .kind = SYNC_BEGINS, .time_ns = now(), .inode = inode_of(fd), .offset = ++syncs, .length = data_only};
-  append(record, NULL, NULL, 0);
+  append(record, nullptr, nullptr, 0);
   unlock();
-  nanosleep(&(struct timespec){.tv_nsec = sync_takes_ns}, NULL);
+  nanosleep(&(struct timespec){.tv_nsec = sync_takes_ns}, nullptr);
   pthread_mutex_lock(&lock);
   record.kind = SYNC_ENDS;
   record.time_ns = now();
-  append(record, NULL, NULL, 0);
+  append(record, nullptr, nullptr, 0);
   unlock();
   return 0;
 }
@@ -390,7 +390,7 @@ FILE *fopen64(const char *name, const char *mode) {
   char path[PATH_MAX];
   if (trace < 0 || mode[0] == 'r') return libc_fopen(name, mode);
   int fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC | (mode[0] == 'a' ? O_APPEND : O_TRUNC), 0666);
-  if (fd < 0) return NULL;
+  if (fd < 0) return nullptr;
   if (!holds(fd, path)) return fdopen(fd, mode);
   struct stream *stream = malloc(sizeof *stream);
   stream->fd = fd;

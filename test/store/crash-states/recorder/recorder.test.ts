@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../../src/platform/base/testing/seeded-random.ts";
 import { nextOutput } from "../../../support/child-process.ts";
-import { hasCompiler } from "../../../support/preload-library.ts";
+import { hasCompiler, noCompiler } from "../../../support/preload-library.ts";
 import { skipOutsideCi } from "../../../support/skip.ts";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import { differences } from "../file-system/differences.ts";
@@ -61,7 +61,7 @@ function recordedTree(directory: RecordedDirectory): Tree {
 }
 
 test("a directory can be rebuilt from its recording", async (t) => {
-  if (!hasCompiler()) return skipOutsideCi(t, "there is no C compiler (cc): apt-get install gcc");
+  if (!hasCompiler()) return skipOutsideCi(t, noCompiler);
   const directory = await temporaryDirectory(t);
   const recorded = new RecordedDirectory(compileRecorder(directory), join(directory, "recorded"));
   const args = ["--input-type=module", "--eval", program, recorded.path];
@@ -77,7 +77,7 @@ test("a directory can be rebuilt from its recording", async (t) => {
 });
 
 test("the recording of a killed program includes its last write", async (t) => {
-  if (!hasCompiler()) return skipOutsideCi(t, "there is no C compiler (cc): apt-get install gcc");
+  if (!hasCompiler()) return skipOutsideCi(t, noCompiler);
   const directory = await temporaryDirectory(t);
   const library = compileRecorder(directory);
   for (let kill = 0; kill < kills; kill++) {

@@ -3,9 +3,9 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import type { TestContext } from "node:test";
+import { findPython } from "../../python.ts";
 
 const ipProgram = "/usr/sbin/ip";
-const pythonProgram = "/usr/bin/python3";
 
 /** Runs these `ip` commands, in a namespace if one is given. @throws {Error} With its output. */
 export function ip(commands: readonly string[], namespace?: string): void {
@@ -69,7 +69,7 @@ export function inNamespace(namespace: string): readonly string[] {
  * @throws {Error} If not and CI is set.
  */
 export function requireNamespaces(t: TestContext): boolean {
-  const missing = [ipProgram, pythonProgram].filter((path) => !existsSync(path));
+  const missing = [ipProgram, findPython()].filter((path) => !existsSync(path));
   if (process.getuid?.() !== 0) missing.unshift("root");
   if (missing.length === 0) return true;
   const reason = `network namespaces need ${missing.join(" and ")}`;

@@ -1,7 +1,9 @@
 // A fault that has no effect would let every test of it pass.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Conversation } from "../../command.ts";
+import { findPython } from "../../python.ts";
 import { requireNamespaces } from "./ip.ts";
 import { clientPort, type Link, Network } from "./network.ts";
 
@@ -38,7 +40,7 @@ test("each fault of the network has its effect on a TCP connection", async (t) =
     return started;
   };
   await start(1, [process.execPath, "-e", server]).until(/listening/);
-  const caller = start(2, ["/usr/bin/python3", "-c", client, network.host(1).name]);
+  const caller = start(2, [findPython(), "-c", client, network.host(1).name]);
   let calls = 0;
   const echo = async (connection: "new" | "old", timeoutSeconds = 20) => {
     const pattern = new RegExp(`^${++calls} (\\w+)\n`, "m");

@@ -5,11 +5,13 @@
 //   this process ── 198.18.x.4/30  ── host 1 ── 10.77.0.1 ──┐
 //                └─ 198.18.x.8/30  ── host 2 ── 10.77.0.2 ──┼─ switch
 //                └─ 198.18.x.12/30 ── host 3 ── 10.77.0.3 ──┘
+
 import { type ChildProcess, spawn } from "node:child_process";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { testSeed } from "../../../../src/platform/base/testing/test-run.ts";
 import { withDnsZone } from "../../dns-server.ts";
+import { findPython } from "../../python.ts";
 import type { MemberPlace } from "../member.ts";
 import { deleteLeftovers, deleteNamespaces, freeSubnet, inNamespace, ip } from "./ip.ts";
 
@@ -69,7 +71,7 @@ export class Network {
     }
     const [program, ...args] = [
       ...inNamespace(this.#wireNamespace),
-      "/usr/bin/python3",
+      findPython(),
       wireProgram,
       `${testSeed}`,
       ...this.#numbers.map(portOf),
