@@ -16,7 +16,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The tests compare with Debian's etcd 3.4.23, and boot containers of their own.
     container: &debian
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 60
     steps:
@@ -30,8 +30,25 @@ jobs:
       - &go
         uses: actions/setup-go@v7
         with:
-          go-version: stable
+          go-version: "1.27"
           cache: false
+      - &micromamba
+        uses: mamba-org/setup-micromamba@v3
+      - &toolchains
+        name: Set up Java, Maven, Python and GCC
+        env:
+          MAVEN: 3.10.3
+        run: |
+          micromamba create -y -p /opt/java -c conda-forge openjdk=25
+          micromamba create -y -p /opt/python -c conda-forge python=3.15
+          micromamba create -y -p /opt/gcc -c conda-forge gcc=16
+          curl -fsSL "https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$MAVEN/apache-maven-$MAVEN-bin.tar.gz" |
+            tar -xzC /opt
+          # Only these come before Debian's programs, and not the others of their environments.
+          ln -s /opt/java/bin/java /opt/java/bin/javac /opt/python/bin/python3 "/opt/apache-maven-$MAVEN/bin/mvn" /usr/local/bin
+          # With Debian's headers and C library, which the programs under test use.
+          printf '#!/bin/sh\nexec /opt/gcc/bin/gcc --sysroot=/ "$@"\n' >/usr/local/bin/cc
+          chmod +x /usr/local/bin/cc
       - run: bash .ci/run
 
   list-steps:
@@ -41,6 +58,10 @@ jobs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v7
+      - &node
+        uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # The first command installs the dependencies, whose messages must not get into the list.
       - run: npm run test:all -- --list
       - id: list
@@ -59,7 +80,8 @@ jobs:
       - *checkout
       - *trust
       - *go
-      - uses: mamba-org/setup-micromamba@v3
+      - *micromamba
+      - *toolchains
       - run: bash .ci/run --prepare
       - run: npm run test:all -- --no-cache ${{ matrix.step }}
       - if: ${{ !cancelled() }}
@@ -75,6 +97,7 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v7
+      - *node
       - uses: actions/download-artifact@v8
         with:
           pattern: checks-*
@@ -92,6 +115,8 @@ jobs:
       - *checkout
       - *trust
       - *go
+      - *micromamba
+      - *toolchains
       - run: bash .ci/run --prepare
       - run: npm run mixed-versions
 
@@ -104,7 +129,8 @@ jobs:
       - *checkout
       - *trust
       - *go
-      - uses: mamba-org/setup-micromamba@v3
+      - *micromamba
+      - *toolchains
       - run: bash .ci/run --prepare
       - uses: actions/cache@v6
         with:
