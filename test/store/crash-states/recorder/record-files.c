@@ -243,7 +243,8 @@ ssize_t pwritev64(int fd, const struct iovec *data, int parts, off64_t offset) {
 static int resize(int fd, off_t length, int result) {
   char path[PATH_MAX];
   if (result == 0 && holds(fd, path))
-    append((struct record){.kind = RESIZE, .time_ns = now(), .inode = inode_of(fd), .length = length}, nullptr, nullptr, 0);
+    append((struct record){.kind = RESIZE, .time_ns = now(), .inode = inode_of(fd), .length = length},
+           nullptr, nullptr, 0);
   return result;
 }
 
