@@ -101,8 +101,10 @@ function compareCharges(program: Program, direct: RouteRun, run: RouteRun): void
   const requested = program.clients
     .flatMap(listWatches)
     .filter((watch) => run.route === "reverse" || isOwn(watch)).length;
+  // Behind large responses, the end of a member's outage is reported so late that the proxy may fail over.
+  const mayFailOver = program.features.has("brief outage");
   run.world.check(
-    count(run) <= requested,
+    count(run) <= requested || run.world.allows("A response is late", mayFailOver),
     "a member is charged once for a watch",
     `${count(run)} and ${count(direct)}`,
   );

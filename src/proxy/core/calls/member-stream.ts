@@ -73,6 +73,8 @@ interface StreamOptions {
   /** Called once, unless the stream is cancelled. */
   onEnd(failure: StreamFailure | undefined): void;
   onDrain?(): void;
+  /** Whether a client has received only a part of a response, which no other member can complete. */
+  isInsideResponse?(): boolean;
 }
 
 type Reading =
@@ -120,7 +122,7 @@ export class MemberStream implements ResponseReceiver {
     if (deps.hidesCertificate && connection.peer.isEncrypted && !options.metadata.includes(localClientField))
       headers.push([intermediaryField, "application/grpc"]);
     this.#stream = connection.request(headers, this, false);
-    this.#release = link.use({ ...options.use, cancel: () => this.#lose("stalled") });
+    this.#release = link.use({ ...options.use, cancel: () => this.#leave() });
   }
 
   get isDrained(): boolean {
@@ -339,6 +341,11 @@ export class MemberStream implements ResponseReceiver {
     this.#queuedBytes -= piece.length;
     this.#window!.consume(piece.length);
     return piece;
+  }
+
+  /** A member that still responds may complete its response. The member's next review tries again. */
+  #leave(): void {
+    if (this.link.isSilent || this.#options.isInsideResponse?.() !== true) this.#lose("stalled");
   }
 
   #lose(kind: StreamFailure["kind"]): void {

@@ -47,6 +47,7 @@ interface MemberWatchesOptions<Owner> {
   onProgress(response: Response, covers: (owner: Owner) => boolean): void;
   onEnd(failure: StreamFailure | undefined): void;
   onDrain?(): void;
+  isInsideResponse?(): boolean;
 }
 
 interface MemberWatch<Owner> {
@@ -84,6 +85,7 @@ export class MemberWatches<Owner> {
       onLarge: (start, length) => this.#onLarge(start, length),
       onEnd: (failure) => this.#end(failure),
       onDrain: () => options.onDrain?.(),
+      isInsideResponse: () => options.isInsideResponse?.() === true,
     });
   }
 

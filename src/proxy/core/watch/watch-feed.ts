@@ -199,6 +199,7 @@ export class WatchFeed {
       onEnd: (failure) =>
         this.#onLost(failure ?? { kind: "lost", code: StatusCode.unavailable, message: lostText }, link),
       onDrain: () => this.progress.resume(),
+      isInsideResponse: () => this.clients.values().some((client) => client.isInsideResponse),
     });
     for (const watch of this.#watches) this.#member.create(watch, toCreateRequest(watch));
     this.#updateFlow();
@@ -241,11 +242,17 @@ export class WatchFeed {
     });
   }
 
-  /** A watcher may already have some of the events, if it was resumed or merged. */
+  /** A watcher may already have some of the events, if it was resumed or merged. Those at one position share a copy. */
   #onEvents(watch: FeedWatch, events: Events): void {
+    let trimmed: Map<number, Events> | undefined;
     for (const watcher of watch.watchers) {
       const { client, clientRevision } = watcher;
-      if (events.lastRevision >= clientRevision) client.onEvents(watcher, trimEvents(events, clientRevision));
+      if (events.firstRevision >= clientRevision) client.onEvents(watcher, events);
+      else if (events.lastRevision >= clientRevision) {
+        trimmed ??= new Map();
+        const rest = trimmed.getOrInsertComputed(clientRevision, () => trimEvents(events, clientRevision));
+        client.onEvents(watcher, rest);
+      }
     }
     if (events.isFragment) return;
     watch.position.noteEvents(events.lastRevision);

@@ -84,7 +84,6 @@ function readModRevision(message: Buffer, eventAt: number): number {
 
 /** Leaves out the events before this revision. At least one must remain. */
 export function trimEvents(events: Events, firstRevision: number): Events {
-  if (events.firstRevision >= firstRevision) return events;
   const response = WatchResponse.decode(Buffer.concat([events.before, events.after]));
   const kept = response.events.filter(({ kv }) => kv!.modRevision >= firstRevision);
   return readEvents(WatchResponse.encode({ ...response, events: kept }))!;
