@@ -146,7 +146,7 @@ const lazy: Readonly<Record<string, string>> = {
   "src/server/startup/optional-features.ts": "enabled features, at the start",
   "src/server/startup/check-data-dir.ts": "data of upstream etcd, at the start",
   "src/server/limits-file/watch-limits-file.ts": "limits are read at the start, too",
-  "src/server/bootstrap/open-discovery.ts": "a new member looks for its cluster",
+  "src/server/join/open-discovery.ts": "a new member looks for its cluster",
   "src/platform/config/readers/config-file.ts": "settings are read",
   "src/server/check-config/examine-member-data.ts": "only for --check-config",
   "src/proxy/tcp/command.ts": "chosen by the command line",

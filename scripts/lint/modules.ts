@@ -67,7 +67,11 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "store/membership",
     "store/v2store",
   ],
+  "store/datadir/layout": ["platform/host"],
+  "store/datadir/state": ["store/wal", "store/backend", "store/datadir/layout"],
   "store/datadir": [
+    "store/datadir/layout",
+    "store/datadir/state",
     "platform/host",
     "platform/config",
     "wire/protobuf",
@@ -162,7 +166,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   ],
   "server/tokens": ["platform/pem", "platform/reload"],
   "server/tracing": ["platform/host", "wire/protobuf", "wire/grpc", "client/light"],
-  "server/bootstrap": [
+  "server/join": [
     "platform/config",
     "platform/dial",
     "wire/protobuf",
@@ -173,7 +177,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   "server/api/http": ["platform/host", "wire/protobuf", "wire/grpc", "wire/http", "store/v2store", "server/core"],
   "server/api": ["platform/host", "wire/protobuf", "wire/http2", "wire/grpc", "wire/http", "store/auth", "server/core"],
   "server/limits-file": ["platform/reload", "platform/config", "server/api"],
-  "server/service": ["platform/host", "platform/config", "platform/tls", "client/light", "server/peer"],
+  "server/process": ["platform/host", "platform/config", "platform/tls", "client/light", "server/peer"],
   "server/certs": [
     "platform/config",
     "platform/dial",
@@ -183,7 +187,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "server/peer",
     "server/core",
-    "server/service",
+    "server/process",
   ],
   "server/check-config": [
     "platform/host",
@@ -193,7 +197,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "server/core",
     "server/limits-file",
-    "server/service",
+    "server/process",
     "server/tokens",
   ],
   "server/container": ["platform/host", "platform/config", "wire/protobuf", "client/light", "server/tokens"],
@@ -227,7 +231,7 @@ export const injectedModules = new Set([
   "server/peer",
   "store/snapshot",
   "server/core",
-  "server/bootstrap",
+  "server/join",
 ]);
 
 /** A reader who follows a request through a member meets all of these, so a type's name means one thing in them. */
@@ -263,6 +267,6 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "salvage",
     "member",
     "runtime",
-    "start",
+    "open",
   ],
 };

@@ -69,7 +69,7 @@ test("tidy rejects an import of a later layer within a module", () => {
   const text = 'import { Member } from "../member/member.ts";\n';
   const violations = tidy([{ path: "src/server/core/peers/link.ts", text }]);
   assert.match(violations.join(), /a later layer/);
-  assert.deepEqual(tidy([{ path: "src/server/core/start/start.ts", text }]), []);
+  assert.deepEqual(tidy([{ path: "src/server/core/open/start.ts", text }]), []);
 });
 
 test("tidy rejects two exported types with the same name in a member", () => {

@@ -1,11 +1,11 @@
+import { isFileLocked } from "../store/datadir/index.ts";
 import {
   dataDirLockName,
   inspectDataDir,
   isReplacementUnfinished,
   type MemberLocation,
   memberPaths,
-} from "../platform/host/index.ts";
-import { isFileLocked } from "../store/datadir/index.ts";
+} from "../store/datadir/layout/index.ts";
 import { AdminError } from "./error.ts";
 
 /** "unfinished" is an interrupted import or restore. The next start completes it, or says what to do. */

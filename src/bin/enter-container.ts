@@ -9,7 +9,7 @@ import { LightClient } from "../client/light/index.ts";
 import { isLoopback, parseDialAddress } from "../platform/address/index.ts";
 import { sleep } from "../platform/base/index.ts";
 import { ConfigError, type RunResolution, resolveSettings, type Settings } from "../platform/config/index.ts";
-import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
+import { keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
 import {
   becomeOwnUser,
   bitnamiDataDir,
@@ -24,8 +24,9 @@ import {
   withFileContents,
   withoutOverriddenDefaults,
 } from "../server/container/index.ts";
-import { storeDir, tlsAsClient } from "../server/service/index.ts";
+import { storeDir, tlsAsClient } from "../server/process/index.ts";
 import { rootPasswordVariable } from "../server/startup/require-logins.ts";
+import { dataDirLockName, inspectDataDir } from "../store/datadir/layout/index.ts";
 
 /** Where the package in the image installs its programs. */
 const programs = "/usr/bin";

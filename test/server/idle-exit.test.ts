@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { dataDirLockName, tryLock } from "../../src/platform/host/index.ts";
+import { dataDirLockName, tryLock } from "../../src/store/datadir/layout/index.ts";
 import { freeAddress } from "../support/addresses.ts";
 import { EtcdProcess, loneMemberFlags } from "../support/etcd-process.ts";
 import { ownCommand } from "../support/own-command.ts";

@@ -1,7 +1,7 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { dataDirLockName } from "../../src/platform/host/index.ts";
+import { dataDirLockName } from "../../src/store/datadir/layout/index.ts";
 
 /** Names, checksums and times of all files below, except for locks, which have no content. */
 export async function filesOf(dir: string): Promise<string> {

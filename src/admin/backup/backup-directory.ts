@@ -20,7 +20,6 @@ import {
   actAs,
   findAccountById,
   findOwner,
-  handOver,
   hasPermission,
   hostDisk,
   isRoot,
@@ -30,8 +29,8 @@ import {
   readTrusted,
   rejectUntrustedLinks,
   replaceFile,
-  tryLock,
 } from "../../platform/host/index.ts";
+import { handOver, tryLock } from "../../store/datadir/layout/index.ts";
 import { backupStem, parseChangeFileName } from "./change-file.ts";
 
 const directoryMode = 0o700;

@@ -9,7 +9,7 @@ import {
 } from "../../client/light/index.ts";
 import { includesUrl } from "../../platform/address/index.ts";
 import { formatHexId } from "../../platform/base/index.ts";
-import { readRecordedMembers } from "../../platform/host/index.ts";
+import { readRecordedMembers } from "../../store/datadir/layout/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { AdminError } from "../error.ts";
 import type { PortableSettings } from "../init/operator-settings.ts";

@@ -4,8 +4,9 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { errorMessage } from "../../platform/base/index.ts";
-import { actAs, asOwnerOfName, tryLock } from "../../platform/host/index.ts";
+import { actAs, asOwnerOfName } from "../../platform/host/index.ts";
 import type { TestRestore } from "../../store/datadir/index.ts";
+import { tryLock } from "../../store/datadir/layout/index.ts";
 import { AdminError } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
 import {

@@ -3,7 +3,8 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { errorMessage } from "../../platform/base/index.ts";
-import { type DataDirLock, pathExists, readTrusted, tryLock } from "../../platform/host/index.ts";
+import { pathExists, readTrusted } from "../../platform/host/index.ts";
+import { type DataDirLock, tryLock } from "../../store/datadir/layout/index.ts";
 import { AdminError, ioFailure } from "../error.ts";
 import { type CaState, parseCaState } from "./ca-state.ts";
 import type { FileWriter } from "./file-writer.ts";

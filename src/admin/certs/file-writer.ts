@@ -6,7 +6,6 @@ import { errorMessage } from "../../platform/base/index.ts";
 import {
   type Account,
   asOwnerOfName,
-  handOver,
   isRoot,
   makeDurableDirectory,
   pathExists,
@@ -14,6 +13,7 @@ import {
   replaceFile,
   resolveAccount,
 } from "../../platform/host/index.ts";
+import { handOver } from "../../store/datadir/layout/index.ts";
 import { ioFailure } from "../error.ts";
 
 /** Collects the paths that the `FileWriter`s of one command have changed. */

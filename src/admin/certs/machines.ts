@@ -2,8 +2,8 @@
 // issued but never used. The CA cannot tell them apart, so each member is asked which certificate it presents.
 
 import { join } from "node:path";
-import { isOccupied } from "../../platform/host/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
+import { isOccupied } from "../../store/datadir/layout/index.ts";
 import { findKnownMembers } from "../observe/known-members.ts";
 import { getPeerTls, queryPeer } from "../peer-queries.ts";
 import { type CaState, findOwnerId, type HolderKind, type Issued } from "./ca-state.ts";

@@ -1,7 +1,7 @@
 // Issues, renews and revokes certificates, rotates the CA, and writes the resulting files.
 import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { isOccupied } from "../../platform/host/index.ts";
+import { isOccupied } from "../../store/datadir/layout/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { findKnownMembers } from "../observe/known-members.ts";
 import type { Reporter } from "../reporter.ts";

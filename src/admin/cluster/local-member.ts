@@ -2,7 +2,8 @@
 
 import { resolve } from "node:path";
 import { includesUrl, parseDialAddress } from "../../platform/address/index.ts";
-import { type MemberLocation, pathExists } from "../../platform/host/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
+import type { MemberLocation } from "../../store/datadir/layout/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
 import { DependentUnits } from "../dependent-units.ts";
 import { recordChange } from "../durable-changes.ts";

@@ -8,16 +8,15 @@ import { join } from "node:path";
 import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
 import { type ClusterMember, errorMessage } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { actAs, isRoot } from "../../platform/host/index.ts";
 import {
-  actAs,
   isOccupied,
   isReplacementUnfinished,
-  isRoot,
   type MovedPeers,
   memberPaths,
   movedPeersMarker,
   readRecordedMembers,
-} from "../../platform/host/index.ts";
+} from "../../store/datadir/layout/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";

@@ -3,8 +3,8 @@
 import { globSync, readFileSync } from "node:fs";
 import { errorMessage } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { isReplacementUnfinished } from "../../platform/host/index.ts";
 import { importAsOwner, memberTools } from "../../store/datadir/index.ts";
+import { isReplacementUnfinished } from "../../store/datadir/layout/index.ts";
 import type { StoreLog } from "../backup/operation.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { inspectData } from "../data-state.ts";

@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Finding, humanBytes } from "../../platform/base/index.ts";
 import { describeSource, type RunResolution, type Settings } from "../../platform/config/index.ts";
-import { findStoreDisk, memberPaths } from "../../platform/host/index.ts";
+import { findStoreDisk, memberPaths } from "../../store/datadir/layout/index.ts";
 import { resolveMemberSettings } from "../certs/host-settings.ts";
 import { AdminError } from "../error.ts";
 import type { RunningProcess } from "../service-state.ts";

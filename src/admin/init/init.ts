@@ -1,7 +1,8 @@
 // Renders and installs the settings file of a plan.
 
 import { join } from "node:path";
-import { isOccupied, pathExists } from "../../platform/host/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
+import { isOccupied } from "../../store/datadir/layout/index.ts";
 import type { CertPaths } from "../certs/paths.ts";
 import { checkConf } from "../check-conf.ts";
 import { ioFailure } from "../error.ts";

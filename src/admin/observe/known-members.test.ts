@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { formatMembersLine, peersFilePath } from "../../platform/host/index.ts";
+import { formatMembersLine, peersFilePath } from "../../store/datadir/layout/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { findKnownMembers } from "./known-members.ts";
 

@@ -3,7 +3,7 @@
 
 import { type ClusterMember, formatHexId } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { readMovedPeers, readRecordedMembers } from "../../platform/host/index.ts";
+import { readMovedPeers, readRecordedMembers } from "../../store/datadir/layout/index.ts";
 import { getPeerTls } from "../peer-queries.ts";
 import { hasOwnPeerUrl, isOwnMember, type PeerView, queryOwnViews, queryPeerViews } from "./peer-members.ts";
 

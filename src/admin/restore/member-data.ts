@@ -1,4 +1,4 @@
-// The data of a stopped member, and its replacement by platform/host/replace-member.ts. The new data is built on the
+// The data of a stopped member, and its replacement by store/datadir/layout/replace-member.ts. The new data is built on the
 // disk of the store:
 //
 //   restored/member             what is being restored
@@ -12,28 +12,30 @@ import {
   type Account,
   actAs,
   asOwnerOf,
-  checkRemains,
-  dataNames,
   findAccountById,
   findOwner,
+  isRoot,
+  makeDurableDirectory,
+  pathExists,
+  resolveAccount,
+} from "../../platform/host/index.ts";
+import type { StoredAccounts } from "../../store/datadir/index.ts";
+import {
+  checkRemains,
+  dataNames,
   findStoreDisk,
   handOver,
   hostMarker,
   isReplacementUnfinished,
-  isRoot,
   MemberLayout,
   type MemberLocation,
   type MemberPaths,
-  makeDurableDirectory,
   memberPaths,
-  pathExists,
   removeAsOwner,
   replaceMember,
-  resolveAccount,
   restoreNotePath,
   resumeReplacement,
-} from "../../platform/host/index.ts";
-import type { StoredAccounts } from "../../store/datadir/index.ts";
+} from "../../store/datadir/layout/index.ts";
 import { recordChange } from "../durable-changes.ts";
 
 const unfinishedName = "restored";

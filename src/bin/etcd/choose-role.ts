@@ -1,6 +1,6 @@
 import type { Settings } from "../../platform/config/index.ts";
-import { dataDirLockName, inspectDataDir } from "../../platform/host/index.ts";
-import { storeDir } from "../../server/service/index.ts";
+import { storeDir } from "../../server/process/index.ts";
+import { dataDirLockName, inspectDataDir } from "../../store/datadir/layout/index.ts";
 
 /** As in etcd, the existing contents of the data directory take precedence over --proxy. */
 export async function isProxy({ dataDir, proxy }: Settings): Promise<boolean> {

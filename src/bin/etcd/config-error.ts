@@ -6,7 +6,7 @@ import {
   type UnitEnvironment,
 } from "../../platform/config/index.ts";
 import { isJournal, priorities, RealClock } from "../../platform/host/index.ts";
-import { configErrorExitCode, FailedStarts } from "../../server/service/index.ts";
+import { configErrorExitCode, FailedStarts } from "../../server/process/index.ts";
 
 const hints = {
   service: "Run etcd --check-config to check all settings of the service.",

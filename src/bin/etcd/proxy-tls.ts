@@ -1,6 +1,6 @@
 // TLS of a proxy: its listeners, and its connections to members.
 import { findProxyIdentity, TlsAcceptor, TlsDialer } from "../../platform/tls/index.ts";
-import { findExposedUrl, isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/service/index.ts";
+import { findExposedUrl, isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/process/index.ts";
 
 /** A proxy that renews its own files reloads them at once, so polling only has to find manual changes. */
 const renewedPolling = { pollIntervalMs: 10_000 };

@@ -15,7 +15,6 @@ import {
 import { listMemberFlags, type RunResolution, type Settings } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import {
-  dataDirLockName,
   exitWithSignal,
   exportConditions,
   internalErrorReporter,
@@ -23,12 +22,10 @@ import {
   type Log,
   limitConnections,
   limitGarbage,
-  lockDataDir,
   Metrics,
   onReloadSignal,
   onStopSignals,
   openClientMemory,
-  prepareDataDir,
   replaceFile,
   SocketStore,
   SystemdNotify,
@@ -41,7 +38,7 @@ import {
   type ProxyDeps,
   type ProxyOptions,
 } from "../../proxy/reverse/index.ts";
-import { listUrls } from "../../server/bootstrap/index.ts";
+import { listUrls } from "../../server/join/index.ts";
 import { fetchMembers } from "../../server/peer/index.ts";
 import {
   acceptAt,
@@ -51,7 +48,8 @@ import {
   groupByAddress,
   startServer,
   storeDir,
-} from "../../server/service/index.ts";
+} from "../../server/process/index.ts";
+import { dataDirLockName, lockDataDir, prepareDataDir } from "../../store/datadir/layout/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import { createAccessRules } from "../../wire/http/index.ts";
 import { describeProxy } from "./describe-proxy.ts";

@@ -2,7 +2,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
-import { type MemberPaths, memberPaths } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import {
   type CopiedLog,
@@ -13,6 +12,7 @@ import {
   memberTools,
   rejectLinksIn,
 } from "../../store/datadir/index.ts";
+import { type MemberPaths, memberPaths } from "../../store/datadir/layout/index.ts";
 import { decodeV2State } from "../../store/membership/index.ts";
 import { hasV2Keys } from "../../store/v2store/index.ts";
 import { asCliError } from "./output.ts";

@@ -1,6 +1,6 @@
 import { errorMessage } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
-import { actAs, memberPaths } from "../../platform/host/index.ts";
+import { actAs } from "../../platform/host/index.ts";
 import {
   type DataDirWait,
   exists,
@@ -10,6 +10,7 @@ import {
   openBackendInPlace,
   waitForDataDir,
 } from "../../store/datadir/index.ts";
+import { memberPaths } from "../../store/datadir/layout/index.ts";
 
 export async function run({ flags, io }: CliInvocation): Promise<void> {
   const dataDir = flags.text("data-dir");

@@ -1,7 +1,7 @@
 // `etcdutl snapshot export` saves a stopped member's state from just before a given log entry. It is the way to recover
 // a cluster from an entry that no member can apply.
 import { badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
-import { Metrics, memberPaths } from "../../platform/host/index.ts";
+import { Metrics } from "../../platform/host/index.ts";
 import type { Entry } from "../../raft/index.ts";
 import { replayEntries } from "../../server/core/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
@@ -14,6 +14,7 @@ import {
   memberTools,
   writeStoreFile,
 } from "../../store/datadir/index.ts";
+import { memberPaths } from "../../store/datadir/layout/index.ts";
 import { createPasswordHasher, type OfflineSnapshot, saveOfflineSnapshot } from "./offline-snapshot.ts";
 import { asCliError } from "./output.ts";
 

@@ -1,7 +1,7 @@
 import { badArguments, CliError, type CliInvocation, exitCodes, goQuoteText } from "../../platform/cli/index.ts";
-import { memberPaths } from "../../platform/host/index.ts";
 import type { Backend } from "../../store/backend/index.ts";
 import { acquireDataDir, exists, type MemberTools, openBackendInPlace } from "../../store/datadir/index.ts";
+import { memberPaths } from "../../store/datadir/layout/index.ts";
 import { compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { createRevisionImporter, openStore } from "../../store/mvcc/index.ts";
 import { listV2Keys, loadV2Store, unixNs, type V2Key } from "../../store/v2store/index.ts";

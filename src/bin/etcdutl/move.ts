@@ -1,15 +1,6 @@
 import { formatHexId } from "../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, openOutcome } from "../../platform/cli/index.ts";
-import {
-  actAs,
-  fillAsOwner,
-  findOwner,
-  isOccupied,
-  isReplacementUnfinished,
-  listPinned,
-  type MemberLocation,
-  memberPaths,
-} from "../../platform/host/index.ts";
+import { actAs, findOwner } from "../../platform/host/index.ts";
 import {
   checkImportSource,
   computeOrigin,
@@ -26,6 +17,14 @@ import {
   memberTools,
   rejectLinksIn,
 } from "../../store/datadir/index.ts";
+import {
+  fillAsOwner,
+  isOccupied,
+  isReplacementUnfinished,
+  listPinned,
+  type MemberLocation,
+  memberPaths,
+} from "../../store/datadir/layout/index.ts";
 import { asCliError } from "./output.ts";
 
 export async function runImport(invocation: CliInvocation): Promise<void> {

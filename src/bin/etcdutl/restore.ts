@@ -20,7 +20,7 @@ import {
   openOutcome,
   readCredentials,
 } from "../../platform/cli/index.ts";
-import { isOccupied, makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
+import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
 import {
   checkHash,
   exists,
@@ -35,6 +35,7 @@ import {
   statusOf,
   unfinishedPath,
 } from "../../store/datadir/index.ts";
+import { isOccupied } from "../../store/datadir/layout/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { asCliError } from "./output.ts";

@@ -2,10 +2,11 @@
 import { join } from "node:path";
 import { goQuote, withReadRetries } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
-import { keepAliveDuring, memberPaths } from "../../platform/host/index.ts";
+import { keepAliveDuring } from "../../platform/host/index.ts";
 import { type KeyDoubt, type SalvageReport, salvage } from "../../server/core/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import { exists, type MemberTools, memberTools, writeStoreFile } from "../../store/datadir/index.ts";
+import { memberPaths } from "../../store/datadir/layout/index.ts";
 import { loadMembership } from "../../store/membership/index.ts";
 import { createPasswordHasher, type OfflineSnapshot, saveOfflineSnapshot } from "./offline-snapshot.ts";
 import { asCliError } from "./output.ts";

@@ -13,7 +13,7 @@ import { loadCertificateWriter } from "../../platform/tls/index.ts";
 import type { HttpHandler } from "../../wire/http/index.ts";
 import type { Member } from "../core/index.ts";
 import { peerDialer, type SharedCaHandler } from "../peer/index.ts";
-import type { MemberTls } from "../service/index.ts";
+import type { MemberTls } from "../process/index.ts";
 import { CaReplicator } from "./ca-replicator.ts";
 import { serveProxyCertificates } from "./certify-proxy.ts";
 import { obstacleGraceMs, pollIntervalMs, retryMaxMs, retryMinMs } from "./limits.ts";

@@ -15,7 +15,7 @@ import {
 } from "../../platform/config/index.ts";
 import { type Account, findAccessError, resolveAccount } from "../../platform/host/index.ts";
 import { readLimits } from "../limits-file/index.ts";
-import { findOtherMember } from "../service/index.ts";
+import { findOtherMember } from "../process/index.ts";
 import { finding } from "./catalog.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";

@@ -2,8 +2,9 @@
 import { findKnownMembers } from "../../admin/observe/known-members.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { bootstrapError, type LookupHost, type RunResolution, type Settings } from "../../platform/config/index.ts";
-import { pathExists, peersFilePath } from "../../platform/host/index.ts";
-import { compareCluster, compareRole } from "../service/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
+import { peersFilePath } from "../../store/datadir/layout/index.ts";
+import { compareCluster, compareRole } from "../process/index.ts";
 import { finding } from "./catalog.ts";
 import { errorToFinding } from "./setting-findings.ts";
 

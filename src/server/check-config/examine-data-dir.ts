@@ -3,21 +3,18 @@ import { readdir, readFile, stat, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { errorMessage, type Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { type Account, findAccessError, pathExists, type Right } from "../../platform/host/index.ts";
 import {
-  type Account,
   type DataDirReport,
   dataDirLockName,
-  findAccessError,
   findStoreDisk,
   inspectDataDir,
   isPinned,
   listPinned,
   memberPaths,
-  pathExists,
   peersFilePath,
-  type Right,
-} from "../../platform/host/index.ts";
-import { storeDir } from "../service/index.ts";
+} from "../../store/datadir/layout/index.ts";
+import { storeDir } from "../process/index.ts";
 import { finding } from "./catalog.ts";
 
 const about = "--data-dir";

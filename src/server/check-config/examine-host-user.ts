@@ -2,7 +2,7 @@ import { loadCertificates } from "../../admin/certs/holder-files.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { findProxyIdentity } from "../../platform/tls/index.ts";
-import { findExposedUrl } from "../service/index.ts";
+import { findExposedUrl } from "../process/index.ts";
 import { finding } from "./catalog.ts";
 
 /** A proxy with a host user does not start if other machines can reach it. */

@@ -13,7 +13,7 @@ import {
   type Listener,
   openListener,
 } from "../../platform/host/index.ts";
-import { groupByAddress } from "../service/index.ts";
+import { groupByAddress } from "../process/index.ts";
 import { finding } from "./catalog.ts";
 
 interface Environment {

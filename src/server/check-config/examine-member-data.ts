@@ -1,12 +1,7 @@
 import { errorMessage, type Finding, withReadRetries } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import {
-  hostDisk,
-  isReplacementUnfinished,
-  keepAliveDuring,
-  memberPaths,
-  RealClock,
-} from "../../platform/host/index.ts";
+import { hostDisk, keepAliveDuring, RealClock } from "../../platform/host/index.ts";
+import { isReplacementUnfinished, memberPaths } from "../../store/datadir/layout/index.ts";
 import { finding } from "./catalog.ts";
 
 const about = "--data-dir";

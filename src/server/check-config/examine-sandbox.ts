@@ -2,7 +2,7 @@ import { realpath } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { listPinned } from "../../platform/host/index.ts";
+import { listPinned } from "../../store/datadir/layout/index.ts";
 import { finding } from "./catalog.ts";
 
 /** The properties of a systemd unit, by name. */

@@ -5,16 +5,8 @@ import { constants, type Stats } from "node:fs";
 import { chmod, mkdir, mkdtemp, open, readFile, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../platform/base/index.ts";
-import {
-  type Account,
-  actAs,
-  becomeAccount,
-  dataDirMode,
-  dataNames,
-  handOver,
-  rejectUntrustedLinks,
-  resolveTrusted,
-} from "../../platform/host/index.ts";
+import { type Account, actAs, becomeAccount, rejectUntrustedLinks, resolveTrusted } from "../../platform/host/index.ts";
+import { dataDirMode, dataNames, handOver } from "../../store/datadir/layout/index.ts";
 import type { NeededPaths } from "./needed-paths.ts";
 
 /** The IDs are those of Bitnami's image. Files owned by group 0 support platforms that assign an arbitrary user. */

@@ -15,6 +15,7 @@ export { type LargeOutput, type LargeRevision, sizeOfWatcher, watchedRange } fro
 export type { Member } from "./member/member.ts";
 export type { MemberKv } from "./member/member-kv.ts";
 export type { ClusterMember } from "./membership/cluster.ts";
+export { startMember } from "./open/start-member.ts";
 export type { Credentials } from "./options/credentials.ts";
 export { clientSnapshotsMax, grpcOverheadBytes } from "./options/limits.ts";
 export type {
@@ -32,5 +33,4 @@ export type { RepairSources } from "./repair/survey.ts";
 export type { RunningMember } from "./runtime/member-runtime.ts";
 export { type KeyDoubt, type SalvageReport, salvage } from "./salvage/salvage.ts";
 export type { ClientSnapshot } from "./snapshots/client-snapshots.ts";
-export { startMember } from "./start/start-member.ts";
 export { replayEntries } from "./state-machine/replay.ts";

@@ -11,8 +11,8 @@ import { createMemoryDisk } from "../../store/backend/testing/memory-backend.ts"
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { recoveryMs } from "./health/stall-detector.ts";
 import type { Member } from "./member/member.ts";
+import { startMember } from "./open/start-member.ts";
 import type { RunningMember } from "./runtime/member-runtime.ts";
-import { startMember } from "./start/start-member.ts";
 import { MemoryNetwork } from "./testing/memory-network.ts";
 import { optionsInTest } from "./testing/options-in-test.ts";
 import { plainCredentials } from "./testing/plain-credentials.ts";

@@ -1,15 +1,15 @@
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { rejectUntrustedLinks } from "../../platform/host/index.ts";
 import {
   dataDirLockName,
   dataNames,
   isReplacementUnfinished,
   lockDataDir,
   prepareDataDir,
-  rejectUntrustedLinks,
   resumeReplacement,
-} from "../../platform/host/index.ts";
-import { storeDir } from "../service/index.ts";
+} from "../../store/datadir/layout/index.ts";
+import { storeDir } from "../process/index.ts";
 
 /**
  * Makes the data directory usable: finishes an interrupted replacement, and imports upstream's data.

@@ -1,18 +1,13 @@
 import { randomUUID } from "node:crypto";
 import { type Clock, jsonMarker, type TlsReport } from "../../platform/base/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
-import {
-  hostMarker,
-  internalErrorReporter,
-  type Log,
-  type Metrics,
-  restoreNotePath,
-} from "../../platform/host/index.ts";
+import { internalErrorReporter, type Log, type Metrics } from "../../platform/host/index.ts";
+import { hostMarker, restoreNotePath } from "../../store/datadir/layout/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import type { MemberCerts } from "../certs/index.ts";
 import type { MemberDeps } from "../core/index.ts";
 import { createTransport, type ProbeListener } from "../peer/index.ts";
-import type { MemberTls } from "../service/index.ts";
+import type { MemberTls } from "../process/index.ts";
 import type { Listeners } from "./listeners.ts";
 import type { MovedMembers } from "./moved-members.ts";
 import { peerMetrics } from "./peer-metrics.ts";

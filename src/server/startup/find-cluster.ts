@@ -6,7 +6,7 @@ import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { RunResolution } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
-import { type BootstrapQueries, type FoundCluster, findCluster } from "../bootstrap/index.ts";
+import { type BootstrapQueries, type FoundCluster, findCluster } from "../join/index.ts";
 import { fetchMembers, fetchVersion, type PeerRoutes, peerDialer } from "../peer/index.ts";
 import { readPeersFile } from "./peers-file.ts";
 

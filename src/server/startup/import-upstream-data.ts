@@ -1,6 +1,7 @@
 import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { hostDisk, lockDataDir, memberPaths, separateWalDir } from "../../platform/host/index.ts";
+import { hostDisk } from "../../platform/host/index.ts";
+import { lockDataDir, memberPaths, separateWalDir } from "../../store/datadir/layout/index.ts";
 
 /**
  * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot

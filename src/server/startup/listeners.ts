@@ -40,7 +40,7 @@ import {
   isTls,
   type ListenAddress,
   type MemberTls,
-} from "../service/index.ts";
+} from "../process/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { runtimeBytes } from "./cache-sizes.ts";
 import type { MemberConditions } from "./conditions/member-conditions.ts";

@@ -1,7 +1,7 @@
 import { etcdVersion, isFeatureEnabled, type Settings } from "../../platform/config/index.ts";
 import { hasSpareMemory, memoryLimitBytes } from "../../platform/host/index.ts";
-import type { FoundCluster } from "../bootstrap/index.ts";
 import type { MemberOptions } from "../core/index.ts";
+import type { FoundCluster } from "../join/index.ts";
 import { cacheSizes } from "./cache-sizes.ts";
 
 /**

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Logger } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { movedPeersMarker, pathExists } from "../../platform/host/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
+import { movedPeersMarker } from "../../store/datadir/layout/index.ts";
 import type { Member } from "../core/index.ts";
 import { MovedMembers } from "./moved-members.ts";
 

@@ -2,7 +2,7 @@
 // leader, the cluster commits them through its log. The set of voters never changes, so members given different
 // addresses cannot split into two clusters.
 import { type Clock, EtcdError, formatHexId, type Logger, sleep } from "../../platform/base/index.ts";
-import { type MovedPeer, type MovedPeers, movedPeersMarker, readMovedPeers } from "../../platform/host/index.ts";
+import { type MovedPeer, type MovedPeers, movedPeersMarker, readMovedPeers } from "../../store/datadir/layout/index.ts";
 import type { Member, MemberPlace } from "../core/index.ts";
 
 /**

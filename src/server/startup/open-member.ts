@@ -7,14 +7,14 @@ import {
   type Log,
   type Metrics,
   RealRandom,
-  RequestedRecovery,
   type SystemdNotify,
   withoutFsync,
 } from "../../platform/host/index.ts";
-import type { FoundCluster } from "../bootstrap/index.ts";
+import { RequestedRecovery } from "../../store/datadir/layout/index.ts";
 import type { MemberCerts } from "../certs/index.ts";
 import { type DataFault, type RunningMember, startMember } from "../core/index.ts";
-import { type MemberTls, storeDir } from "../service/index.ts";
+import type { FoundCluster } from "../join/index.ts";
+import { type MemberTls, storeDir } from "../process/index.ts";
 import type { PeerComparison } from "./conditions/peer-comparison.ts";
 import { connectPeers } from "./connect-peers.ts";
 import type { Listeners } from "./listeners.ts";

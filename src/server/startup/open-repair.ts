@@ -4,7 +4,7 @@ import type { Metrics, SystemdNotify } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import { type DataFault, type MemberDeps, type MemberDirs, Repair, type RepairSources } from "../core/index.ts";
 import { fetchDataPosition, fetchDataReport, peerDialer, StoreInbox } from "../peer/index.ts";
-import { type MemberTls, tlsAsClient } from "../service/index.ts";
+import { type MemberTls, tlsAsClient } from "../process/index.ts";
 import type { Listeners } from "./listeners.ts";
 import type { MovedMembers } from "./moved-members.ts";
 import { reportMigration } from "./report-migration.ts";

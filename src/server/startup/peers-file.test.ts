@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { eventually } from "../../../test/support/cluster/eventually.ts";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { readRecordedMembers } from "../../platform/host/index.ts";
+import { readRecordedMembers } from "../../store/datadir/layout/index.ts";
 import type { Member } from "../core/index.ts";
 import { maintainPeersFile, readPeersFile } from "./peers-file.ts";
 

@@ -1,12 +1,13 @@
-// Writes the peers file, whose format is in platform/host/peers-file.ts. The first member of a grown cluster may still
+// Writes the peers file, whose format is in store/datadir/layout/peers-file.ts. The first member of a grown cluster may still
 // list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
 // clients would see no keys.
 import { readFile, rm } from "node:fs/promises";
 import { afterAbout, type Clock, type Logger, SharedRuns } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { formatMembersLine, peersFilePath, replaceFile } from "../../platform/host/index.ts";
-import type { BootstrapDeps } from "../bootstrap/index.ts";
+import { replaceFile } from "../../platform/host/index.ts";
+import { formatMembersLine, peersFilePath } from "../../store/datadir/layout/index.ts";
 import type { Member } from "../core/index.ts";
+import type { BootstrapDeps } from "../join/index.ts";
 
 type FileSettings = Pick<Settings, "dataDir" | "initialClusterToken">;
 

@@ -1,7 +1,7 @@
 import { afterAbout, applianceVersion, type Clock, formatHexId, type Severity } from "../../platform/base/index.ts";
 import type { SystemdNotify } from "../../platform/host/index.ts";
 import type { Member } from "../core/index.ts";
-import type { MemberTls } from "../service/index.ts";
+import type { MemberTls } from "../process/index.ts";
 import type { MemberConditions } from "./conditions/member-conditions.ts";
 
 /** How often the status in `systemctl status` is updated. */

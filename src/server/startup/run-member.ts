@@ -12,8 +12,6 @@ import {
   exitWithSignal,
   type Log,
   limitGarbage,
-  listPinned,
-  lockDataDir,
   Metrics,
   onReloadSignal,
   onStopSignals,
@@ -21,10 +19,11 @@ import {
   SystemdNotify,
   stallCheckMsMax,
 } from "../../platform/host/index.ts";
-import { FullClusterError } from "../bootstrap/index.ts";
+import { listPinned, lockDataDir } from "../../store/datadir/layout/index.ts";
 import type { Member } from "../core/index.ts";
+import { FullClusterError } from "../join/index.ts";
 import { watchLimitsFile } from "../limits-file/index.ts";
-import { describeStart, findOtherMember, openMemberTls, startServer } from "../service/index.ts";
+import { describeStart, findOtherMember, openMemberTls, startServer } from "../process/index.ts";
 import { checkDataDir } from "./check-data-dir.ts";
 import { readMachineFacts } from "./conditions/machine-facts.ts";
 import { MemberConditions } from "./conditions/member-conditions.ts";

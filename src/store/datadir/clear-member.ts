@@ -2,20 +2,18 @@
 import { hash } from "node:crypto";
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  hostDisk,
-  isOccupied,
-  isReplacementUnfinished,
-  keepAliveDuring,
-  type MemberLocation,
-  memberPaths,
-  RealClock,
-  replaceMember,
-} from "../../platform/host/index.ts";
+import { hostDisk, keepAliveDuring, RealClock } from "../../platform/host/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { computeClusterId } from "../membership/index.ts";
 import { salvageMetadata } from "../wal/index.ts";
 import { memberTools, withStoppedMember } from "./data-dir.ts";
+import {
+  isOccupied,
+  isReplacementUnfinished,
+  type MemberLocation,
+  memberPaths,
+  replaceMember,
+} from "./layout/index.ts";
 import { exists } from "./new-directory.ts";
 
 /** Whether any member data exists. A separate WAL directory counts too, as it survives the loss of the data disk. */

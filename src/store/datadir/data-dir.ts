@@ -7,26 +7,28 @@ import { startTimer } from "../../platform/base/index.ts";
 import {
   type Account,
   actAs,
-  type DataDirLock,
-  dataDirLockName,
-  dataDirMode,
-  fillAsOwner,
   findOwner,
-  findStoreDisk,
   hostDisk,
-  isOccupied,
-  isReplacementUnfinished,
   keepAliveDuring,
-  lockDataDir,
-  MemberLayout,
-  type MemberLocation,
   makeDurableDirectory,
-  memberPaths,
   RealClock,
   rejectUntrustedLinks,
 } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../backend/index.ts";
 import { type ClusterMember, loadMembership } from "../membership/index.ts";
+import {
+  type DataDirLock,
+  dataDirLockName,
+  dataDirMode,
+  fillAsOwner,
+  findStoreDisk,
+  isOccupied,
+  isReplacementUnfinished,
+  lockDataDir,
+  MemberLayout,
+  type MemberLocation,
+  memberPaths,
+} from "./layout/index.ts";
 import { copyDatabases, exists } from "./new-directory.ts";
 import { lockNoteMs, lockWaitMs } from "./store-file.ts";
 

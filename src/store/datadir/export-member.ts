@@ -1,7 +1,6 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { etcdVersion } from "../../platform/base/index.ts";
-import { type DataDirLock, memberPaths } from "../../platform/host/index.ts";
 import { isRaiseEntry } from "../apply/index.ts";
 import { type Backend, openLevelBackend } from "../backend/index.ts";
 import {
@@ -17,6 +16,7 @@ import { hasV2Keys } from "../v2store/index.ts";
 import { adaptLog, copyLog, lowerVersion, startLogAtStoreIndex, toConfState } from "./copied-log.ts";
 import { acquireDataDir, type MemberTools } from "./data-dir.ts";
 import { listMemberNames, type MemberImport, type MovedMember } from "./import-member.ts";
+import { type DataDirLock, memberPaths } from "./layout/index.ts";
 import { copyDatabases, exists, makeDataDir } from "./new-directory.ts";
 import { writeOrigin } from "./origin.ts";
 import { checkSameStore, openStoreFile } from "./store-file.ts";

@@ -1,6 +1,7 @@
-import { actAs, type MemberLocation } from "../../platform/host/index.ts";
+import { actAs } from "../../platform/host/index.ts";
 import { acquireDataDir, findDataOwner, type MemberTools, rejectLinksIn } from "./data-dir.ts";
 import { importInPlace } from "./import-member.ts";
+import type { MemberLocation } from "./layout/index.ts";
 
 /** Like `importInPlace`, for a tool that may run as root and has not locked the directory. */
 export async function importAsOwner(

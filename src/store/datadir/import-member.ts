@@ -1,19 +1,7 @@
 import { readdir, realpath } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { EtcdError, etcdVersion, formatHexId } from "../../platform/base/index.ts";
-import {
-  findStoreDisk,
-  hostDisk,
-  importedName,
-  isOccupied,
-  type MemberLocation,
-  type MemberPaths,
-  memberPaths,
-  RealClock,
-  removeRemains,
-  replaceMember,
-  separateWalDir,
-} from "../../platform/host/index.ts";
+import { hostDisk, RealClock } from "../../platform/host/index.ts";
 import { type Entry, EntryType } from "../../raft/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
 import type { BoltFile } from "../backend/bolt/index.ts";
@@ -31,6 +19,17 @@ import {
   startLogAtStoreIndex,
 } from "./copied-log.ts";
 import { isFileLocked, type MemberTools } from "./data-dir.ts";
+import {
+  findStoreDisk,
+  importedName,
+  isOccupied,
+  type MemberLocation,
+  type MemberPaths,
+  memberPaths,
+  removeRemains,
+  replaceMember,
+  separateWalDir,
+} from "./layout/index.ts";
 import { exists, makeDataDir } from "./new-directory.ts";
 import { writeOrigin } from "./origin.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";

@@ -2,17 +2,15 @@
 // same applies to its content.
 import { constants, copyFile, link, lstat, mkdir, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { hostDisk, makeNamesDurable, syncTree } from "../../platform/host/index.ts";
 import {
   findStoreDisk,
-  hostDisk,
   isOccupied,
   isReservedName,
   type MemberLocation,
-  makeNamesDurable,
   removeRemains,
   replaceMember,
-  syncTree,
-} from "../../platform/host/index.ts";
+} from "./layout/index.ts";
 
 const unfinishedName = ".partial";
 /** This entry distinguishes a data directory from an empty one, so it is renamed last. */

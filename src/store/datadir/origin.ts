@@ -5,7 +5,7 @@ import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { markerNames, textMarker } from "../../platform/base/index.ts";
-import { hostMarker, type MemberLocation, memberPaths } from "../../platform/host/index.ts";
+import { hostMarker, type MemberLocation, memberPaths } from "./layout/index.ts";
 
 const originMarker = (dataDir: string) =>
   hostMarker(join(dataDir, "member", markerNames.origin), { format: textMarker });

@@ -1,10 +1,10 @@
 // Restores a member as its cluster was at a revision: a snapshot, then everything that was written after it.
 import { createHash } from "node:crypto";
-import { removeAsOwner } from "../../platform/host/index.ts";
 import { leasepb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { bumpRevision, decodeKeyValue, openEnd, openStore, type Payload, type Store } from "../mvcc/index.ts";
 import type { MemberTools } from "./data-dir.ts";
+import { removeAsOwner } from "./layout/index.ts";
 import { type FirstMembers, firstMembers, restoreAsOwner } from "./restore-member.ts";
 import { checkHash, openStoreFile, statusOf } from "./store-file.ts";
 

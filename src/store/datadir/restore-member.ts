@@ -3,7 +3,6 @@ import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { isSameUrlList } from "../../platform/address/index.ts";
 import { parseHexId } from "../../platform/base/index.ts";
 import { parseEtcdUrl, parseInitialCluster } from "../../platform/config/index.ts";
-import { fillAsOwner, isOwnFile, isPinned, listPinned, memberPaths } from "../../platform/host/index.ts";
 import { EntryType } from "../../raft/index.ts";
 import { etcdserverpb, raftpb } from "../../wire/protobuf/index.ts";
 import type { BoltFile } from "../backend/bolt/index.ts";
@@ -27,6 +26,7 @@ import { importStore, readMeta, type StoreImport } from "../snapshot/index.ts";
 import { createWal, SnapshotFiles } from "../wal/index.ts";
 import { toConfState } from "./copied-log.ts";
 import { type MemberTools, sha1 } from "./data-dir.ts";
+import { fillAsOwner, isOwnFile, isPinned, listPinned, memberPaths } from "./layout/index.ts";
 import { fillDisks, hasDisks, makeDirectory } from "./new-directory.ts";
 import { checkSameStore } from "./store-file.ts";
 

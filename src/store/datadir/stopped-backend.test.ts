@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Level } from "level";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { memberPaths } from "../../platform/host/index.ts";
 import { encodePut } from "../backend/testing/history-records.ts";
 import { OldDatabase } from "../backend/testing/old-format.ts";
 import { memberTools } from "./data-dir.ts";
+import { memberPaths } from "./layout/index.ts";
 import { openSnapshot } from "./open-snapshot.ts";
 import { openBackendInPlace } from "./stopped-backend.ts";
 

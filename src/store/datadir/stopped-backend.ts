@@ -1,9 +1,10 @@
 // Opening a backend cuts LevelDB's logs at a gap, and deletes the segments that the rest described. A member then
 // replays its WAL. An offline tool does not, so it checks first that nothing would be dropped.
-import { memberPaths } from "../../platform/host/index.ts";
+
 import { type Backend, findBackendGap, inspectBackend, NewerFormatError, openLevelBackend } from "../backend/index.ts";
 import { SnapshotFiles } from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
+import { memberPaths } from "./layout/index.ts";
 
 interface StoppedBackend {
   readonly store: string;

@@ -1,12 +1,13 @@
 // Reads the users and roles of a snapshot or of a member's data, and changes nothing.
 import { EtcdError } from "../../platform/base/index.ts";
-import { type MemberPaths, RealClock } from "../../platform/host/index.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { type AuthBuckets, type AuthStore, loadAuthStore } from "../auth/index.ts";
 import { type BucketEntry, readRemains } from "../backend/index.ts";
 import { decodeLogRequest } from "../snapshot/index.ts";
 import { readPastDamage } from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
+import type { MemberPaths } from "./layout/index.ts";
 import { exists } from "./new-directory.ts";
 import { openSnapshot } from "./open-snapshot.ts";
 

@@ -1,9 +1,10 @@
 // The directory that `ETCDCTL_API=2 etcdctl backup` writes: the v2 keys are in its WAL and snapshot, and its bbolt file
 // has little more than the position in the log.
-import { memberPaths } from "../../platform/host/index.ts";
+
 import type { BoltFile } from "../backend/bolt/index.ts";
 import { decodeV2State, isNewer, isVersionDecided } from "../membership/index.ts";
 import { type CopiedLog, clusterChangeIn } from "./copied-log.ts";
+import { memberPaths } from "./layout/index.ts";
 import { openStoreFile } from "./store-file.ts";
 
 /** A server creates these buckets at its first start. A v2 backup has none, whereas a damaged store may lack some. */

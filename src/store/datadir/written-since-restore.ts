@@ -3,13 +3,13 @@
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { MemberPaths } from "../../platform/host/index.ts";
 import { type Entry, EntryType } from "../../raft/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { decodeClusterRequest, decodeV2Request } from "../membership/index.ts";
 import { decodeLogRequest } from "../snapshot/index.ts";
 import { copyLog } from "./copied-log.ts";
 import type { MemberTools } from "./data-dir.ts";
+import type { MemberPaths } from "./layout/index.ts";
 import { firstTerm } from "./restore-member.ts";
 
 /** Returns true unless the WAL proves that nothing was written. It reads a copy, so the member may be running. */

@@ -7,7 +7,7 @@ import { rename, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
-import { readRecordedMembers } from "../../../src/platform/host/index.ts";
+import { readRecordedMembers } from "../../../src/store/datadir/layout/index.ts";
 import { encodeMembers } from "../../../src/store/membership/index.ts";
 import { spareLoopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { dataDirLockName, tryLock } from "../../../src/platform/host/index.ts";
+import { dataDirLockName, tryLock } from "../../../src/store/datadir/layout/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { appendGarbage, awaitCondition } from "../../server/repair/repairs.ts";
 import { Load } from "../../support/cluster/load.ts";

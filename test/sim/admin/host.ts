@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join } from "node:path";
 import { type ClusterMember, type ProxyContact, writeFile } from "../../../src/platform/base/index.ts";
 import { checkSettings, type RunResolution, type Settings } from "../../../src/platform/config/index.ts";
-import { formatMembersLine, peersFilePath, recoveryMarkerPath } from "../../../src/platform/host/index.ts";
-import { BootstrapError } from "../../../src/server/bootstrap/bootstrap-error.ts";
-import { findCluster } from "../../../src/server/bootstrap/index.ts";
 import type { Member } from "../../../src/server/core/index.ts";
+import { BootstrapError } from "../../../src/server/join/bootstrap-error.ts";
+import { findCluster } from "../../../src/server/join/index.ts";
+import { formatMembersLine, peersFilePath, recoveryMarkerPath } from "../../../src/store/datadir/layout/index.ts";
 import { decodeMembers } from "../../../src/store/membership/index.ts";
 import { drawClockFaults, optionsOf } from "../cluster/plan.ts";
 import { dirs, Machine, type MachineDeps, type Running } from "../world/machine.ts";

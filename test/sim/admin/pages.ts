@@ -5,7 +5,7 @@ import type { System } from "../../../src/admin/system.ts";
 import type { ClientOptions } from "../../../src/client/light/index.ts";
 import { etcdVersion, formatHexId, type TlsReport, withTls } from "../../../src/platform/base/index.ts";
 import { classifyListeners } from "../../../src/platform/config/index.ts";
-import { restoreNotePath } from "../../../src/platform/host/index.ts";
+import { restoreNotePath } from "../../../src/store/datadir/layout/index.ts";
 import { findServer, toUrl } from "./client.ts";
 import type { Host } from "./host.ts";
 import { readCa } from "./shared-ca.ts";

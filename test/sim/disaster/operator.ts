@@ -1,6 +1,6 @@
 import { writeFile } from "../../../src/platform/base/index.ts";
 import type { MemoryDisk } from "../../../src/platform/base/testing/memory-disk.ts";
-import { recoveryMarkerPath } from "../../../src/platform/host/index.ts";
+import { recoveryMarkerPath } from "../../../src/store/datadir/layout/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { SimulationFailure } from "../cluster/failure.ts";
 import { LogChecker } from "../cluster/log-checker.ts";

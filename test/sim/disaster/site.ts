@@ -1,6 +1,6 @@
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import type { JoinedCluster } from "../../../src/server/core/index.ts";
-import { StartError } from "../../../src/server/core/start/start-error.ts";
+import { StartError } from "../../../src/server/core/open/start-error.ts";
 import { Connection } from "../cluster/connection.ts";
 import { LogChecker } from "../cluster/log-checker.ts";
 import { drawClockFaults, makePlan, numberOf, optionsOf, type Plan } from "../cluster/plan.ts";

@@ -7,7 +7,7 @@ export const snapshotBeforeCommitIndex: Mutant = {
   replace: "",
   also: [
     {
-      file: "src/server/core/start/log-and-store.ts",
+      file: "src/server/core/open/log-and-store.ts",
       find: "const confState = toConfiguration(store.members());",
       replace: "const confState = lastConfState(persisted, () => true);",
     },

@@ -9,7 +9,7 @@ import {
   type Random,
 } from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { Metrics, RequestedRecovery } from "../../../src/platform/host/index.ts";
+import { Metrics } from "../../../src/platform/host/index.ts";
 import {
   type DataFault,
   isStoreDamage,
@@ -20,8 +20,9 @@ import {
   type RunningMember,
   startMember,
 } from "../../../src/server/core/index.ts";
-import { stagingDirs } from "../../../src/server/core/start/install-files.ts";
+import { stagingDirs } from "../../../src/server/core/open/install-files.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
+import { RequestedRecovery } from "../../../src/store/datadir/layout/index.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
 import { MachineDisks, type StoreProfile } from "./machine-disks.ts";

@@ -1,13 +1,13 @@
 // The survivor's part in a recovery.
 
 import type { Settings } from "../../../platform/config/index.ts";
+import { actAs } from "../../../platform/host/index.ts";
 import {
-  actAs,
   hostMarker,
   type RecoveryMarker,
   recoveryFormat,
   recoveryMarkerPath,
-} from "../../../platform/host/index.ts";
+} from "../../../store/datadir/layout/index.ts";
 import { recordChange } from "../../durable-changes.ts";
 import type { MemberReport } from "../../observe/member-report.ts";
 import { queryOwnViews } from "../../observe/peer-members.ts";

@@ -6,7 +6,7 @@ import { type Plan, url } from "../../../admin/init/plan.ts";
 import { MachineConfig } from "../../../admin/settings/machine-config.ts";
 import { isLoopback, urlHost } from "../../../platform/address/index.ts";
 import { badArguments, type FlagValues } from "../../../platform/cli/index.ts";
-import { isOccupied } from "../../../platform/host/index.ts";
+import { isOccupied } from "../../../store/datadir/layout/index.ts";
 
 /** @param plan - The plan without TLS. @throws {CliError} for a proxy that would expose its cluster */
 export async function needsTls(plan: Plan, flags: FlagValues): Promise<boolean> {

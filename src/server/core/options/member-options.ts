@@ -1,5 +1,5 @@
 import type { ListedMember } from "../../../platform/base/index.ts";
-import type { RequestedRecovery } from "../../../platform/host/index.ts";
+import type { RequestedRecovery } from "../../../store/datadir/layout/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
 
 /** The options of a member; see the settings of the same names. Sizes are bytes, times milliseconds. */

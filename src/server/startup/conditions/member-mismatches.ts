@@ -1,7 +1,7 @@
 import { createCondition, type Finding } from "../../../platform/base/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
 import type { Member } from "../../core/index.ts";
-import { compareCluster, compareRole } from "../../service/index.ts";
+import { compareCluster, compareRole } from "../../process/index.ts";
 
 /** The conditions in which a member's data does not fit its settings. */
 export function listMemberMismatches(settings: Settings, { members, raft, status }: Member): Finding[] {

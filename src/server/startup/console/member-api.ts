@@ -32,7 +32,7 @@ import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import type { HttpHandler } from "../../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
-import { tlsAsClient } from "../../service/index.ts";
+import { tlsAsClient } from "../../process/index.ts";
 import { callGateway } from "./gateway-calls.ts";
 
 const memberList = { path: "cluster/member/list", response: services["etcdserverpb.Cluster"].MemberList.response };

@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { ManualClock } from "../base/testing/manual-clock.ts";
-import { hostDisk } from "./disk.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { hostDisk } from "../../../platform/host/index.ts";
 import { RequestedRecovery, recoveryMarkerPath } from "./recovery-marker.ts";
 
 const end = { lastTerm: 4, lastIndex: 20 };

@@ -3,8 +3,8 @@ import { chmod, mkdir, mkdtemp, rm, stat, symlink, writeFile } from "node:fs/pro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { prepareDataDir } from "./data-dir.ts";
-import { PowerCut } from "./testing/power-cut.ts";
+import { PowerCut } from "../../../platform/host/testing/power-cut.ts";
+import { prepareDataDir } from "./content.ts";
 
 const options = { lockName: ".lock", applianceStore: "member/store" };
 

@@ -1,8 +1,5 @@
-import { MarkerFile, type MarkerFormat, withReadRetries } from "../base/index.ts";
-import { hostDisk } from "./disk.ts";
-import { pathExists } from "./names.ts";
-import { type FileOptions, replaceFile } from "./staged-file.ts";
-import { openTrusted } from "./trusted-path.ts";
+import { MarkerFile, type MarkerFormat, withReadRetries } from "../../../platform/base/index.ts";
+import { type FileOptions, hostDisk, openTrusted, pathExists, replaceFile } from "../../../platform/host/index.ts";
 
 export interface HostMarkerOptions extends Pick<FileOptions, "owner"> {
   /** For root in a directory of another account: reads reject the links that this account may have placed. */

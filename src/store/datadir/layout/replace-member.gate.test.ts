@@ -4,9 +4,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { isOccupied, isPinned } from "./member-disks.ts";
+import { type Left, PowerCut, writeLeft } from "../../../platform/host/testing/power-cut.ts";
+import { isOccupied, isPinned } from "./disks.ts";
 import { replaceMember, resumeReplacement } from "./replace-member.ts";
-import { type Left, PowerCut, writeLeft } from "./testing/power-cut.ts";
 
 const parts = ["", "wal", "snap", "store"] as const;
 

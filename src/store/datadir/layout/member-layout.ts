@@ -4,9 +4,9 @@
 //   <directory>/<label>    otherwise, in `member` and each pinned directory in it; and always in `--wal-dir`
 import { cp, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import { isPinned, isReservedName, keptName, listPinned } from "./member-disks.ts";
-import { memberPaths } from "./member-paths.ts";
-import { makeDurableDirectory, pathExists, syncDirectory, syncTree } from "./names.ts";
+import { makeDurableDirectory, pathExists, syncDirectory, syncTree } from "../../../platform/host/index.ts";
+import { isPinned, isReservedName, keptName, listPinned } from "./disks.ts";
+import { memberPaths } from "./paths.ts";
 
 export interface MemberLocation {
   readonly dataDir: string;

@@ -2,8 +2,8 @@
 // would fail, or would put the directory that replaces it on another disk, so only its content is ever replaced.
 import { lstat, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { memberPaths } from "./member-paths.ts";
-import { pathExists } from "./names.ts";
+import { pathExists } from "../../../platform/host/index.ts";
+import { memberPaths } from "./paths.ts";
 
 const reservedName = /^(lost\+found|\..*|etcd-incoming|(restored|imported)(\..*)?)$/;
 /** Matches the directories that keep the old data after a restore, an import or a rejoin. */

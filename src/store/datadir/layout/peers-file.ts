@@ -4,8 +4,8 @@
 //   # initial-cluster-token "etcd-cluster"    the member's setting, as JSON; absent in files of earlier releases
 //   # members [{"id":"8e9e05c52164694d",...}] all members, as JSON; absent in files of earlier releases
 //   http://10.0.0.2:2380                      one line for each peer URL of the other members
-import { type ClusterMember, formatHexId, parseHexId } from "../base/index.ts";
-import { openTrusted } from "./trusted-path.ts";
+import { type ClusterMember, formatHexId, parseHexId } from "../../../platform/base/index.ts";
+import { openTrusted } from "../../../platform/host/index.ts";
 
 const membersPrefix = "# members ";
 

@@ -7,7 +7,8 @@ import {
   readServiceSettings,
   type ServiceFile,
 } from "../../platform/config/index.ts";
-import { dataDirLockName, inspectDataDir, pathExists } from "../../platform/host/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
+import { dataDirLockName, inspectDataDir } from "../../store/datadir/layout/index.ts";
 import { storeDir } from "./store-dir.ts";
 
 interface OtherMember {

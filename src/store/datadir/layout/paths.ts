@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { markerNames } from "../base/index.ts";
+import { markerNames } from "../../../platform/base/index.ts";
 
 export interface MemberPaths {
   readonly wal: string;

@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { nextOutput } from "../../../test/support/child-process.ts";
-import type { Logger } from "../base/index.ts";
-import { ManualClock } from "../base/testing/manual-clock.ts";
-import { RealClock } from "./clock.ts";
-import { lockDataDir } from "./data-dir-lock.ts";
+import { nextOutput } from "../../../../test/support/child-process.ts";
+import type { Logger } from "../../../platform/base/index.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { RealClock } from "../../../platform/host/index.ts";
+import { lockDataDir } from "./lock.ts";
 
 function tempDirectory(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), "etcd-lock-"));

@@ -1,11 +1,10 @@
 import { chmod, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { errorMessage } from "../base/index.ts";
-import { isOccupied, listPinned } from "./member-disks.ts";
-import { makeDurableDirectory, pathExists } from "./names.ts";
+import { errorMessage } from "../../../platform/base/index.ts";
+import { makeDurableDirectory, pathExists, rejectUntrustedLinks } from "../../../platform/host/index.ts";
+import { isOccupied, listPinned } from "./disks.ts";
 import { dataNames } from "./owned-directory.ts";
 import { isReplacementUnfinished } from "./replace-member.ts";
-import { rejectUntrustedLinks } from "./trusted-path.ts";
 
 /** Only the owner may access a data directory. */
 export const dataDirMode = 0o700;

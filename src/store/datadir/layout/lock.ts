@@ -4,7 +4,7 @@
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type Clock, errorMessage, type Logger } from "../base/index.ts";
+import { type Clock, errorMessage, type Logger } from "../../../platform/base/index.ts";
 
 export const dataDirLockName = ".lock";
 /** Interval at which a held lock is tried again, in milliseconds. */

@@ -1,11 +1,21 @@
 // Directories that root prepares, fills and removes for another account.
 import { type FileHandle, lstat, mkdir, readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { findAccessError } from "./access.ts";
-import type { Account } from "./account.ts";
-import { makeDurableDirectory, pathExists } from "./names.ts";
-import { actAs, asOwnerOf, asOwnerOfName, findOwner, findOwnerOfName } from "./privileges.ts";
-import { descriptorPath, isRoot, openEntry, openTrusted } from "./trusted-path.ts";
+import type { Account } from "../../../platform/host/index.ts";
+import {
+  actAs,
+  asOwnerOf,
+  asOwnerOfName,
+  descriptorPath,
+  findAccessError,
+  findOwner,
+  findOwnerOfName,
+  isRoot,
+  makeDurableDirectory,
+  openEntry,
+  openTrusted,
+  pathExists,
+} from "../../../platform/host/index.ts";
 
 /** Names in a data or WAL directory that only etcd and Bitnami's scripts create. */
 export const dataNames =

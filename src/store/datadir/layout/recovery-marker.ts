@@ -5,7 +5,14 @@
 // The starting member renames the marker to RECOVERING before it changes the WAL, and deletes it before it contacts
 // other members.
 import { join } from "node:path";
-import { type Clock, type Disk, jsonMarker, type Logger, MarkerFile, markerNames } from "../base/index.ts";
+import {
+  type Clock,
+  type Disk,
+  jsonMarker,
+  type Logger,
+  MarkerFile,
+  markerNames,
+} from "../../../platform/base/index.ts";
 
 export interface RecoveryMarker {
   /**

@@ -1,7 +1,7 @@
 // `member/MOVED`: new peer URLs of members whose machines were moved while all of them were down. `etcdctl cluster move
 // --offline` writes it, and the member uses it until the cluster has recorded the new URLs.
 import { join } from "node:path";
-import { jsonMarker, type MarkerFile, markerNames } from "../base/index.ts";
+import { jsonMarker, type MarkerFile, markerNames } from "../../../platform/base/index.ts";
 import { type HostMarkerOptions, hostMarker } from "./host-marker.ts";
 
 /** One member's recorded peer URLs and their replacements. */

@@ -3,10 +3,10 @@
 // the lock of the data directory.
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { jsonMarker, type MarkerFile, markerNames } from "../base/index.ts";
+import { jsonMarker, type MarkerFile, markerNames } from "../../../platform/base/index.ts";
+import { pathExists, syncDirectory } from "../../../platform/host/index.ts";
 import { hostMarker } from "./host-marker.ts";
 import { MemberLayout, type MemberLocation, type MemberPart, separateWalDir } from "./member-layout.ts";
-import { pathExists, syncDirectory } from "./names.ts";
 import { removeRemains } from "./remains.ts";
 
 const incoming = "etcd-incoming";

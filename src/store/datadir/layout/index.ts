@@ -1,0 +1,12 @@
+export * from "./content.ts";
+export { findStoreDisk, isOccupied, isPinned, isReservedName, listPinned } from "./disks.ts";
+export { hostMarker } from "./host-marker.ts";
+export * from "./lock.ts";
+export { MemberLayout, type MemberLocation, separateWalDir } from "./member-layout.ts";
+export * from "./moved-peers.ts";
+export * from "./owned-directory.ts";
+export * from "./paths.ts";
+export * from "./peers-file.ts";
+export * from "./recovery-marker.ts";
+export { checkRemains, isOwnFile, removeRemains } from "./remains.ts";
+export * from "./replace-member.ts";
