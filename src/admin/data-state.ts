@@ -1,6 +1,5 @@
 import { isFileLocked } from "../store/datadir/index.ts";
 import {
-  dataDirLockName,
   inspectDataDir,
   isReplacementUnfinished,
   type MemberLocation,
@@ -12,10 +11,9 @@ import { AdminError } from "./error.ts";
 type DataState = "empty" | "proxy" | "member" | "unfinished" | "upstream" | "upstream in use";
 
 export async function inspectData({ dataDir }: MemberLocation): Promise<DataState> {
-  const { holds, notice } = await inspectDataDir(dataDir, {
-    lockName: dataDirLockName,
-    applianceStore: "member/store",
-  }).catch(({ message }: Error) => Promise.reject(new AdminError(message)));
+  const { holds, notice } = await inspectDataDir(dataDir).catch(({ message }: Error) =>
+    Promise.reject(new AdminError(message)),
+  );
   if (holds === "upstream") return (await isFileLocked(memberPaths(dataDir).upstreamStore)) ? "upstream in use" : holds;
   return notice !== undefined || (await isReplacementUnfinished(dataDir)) ? "unfinished" : holds;
 }

@@ -24,9 +24,9 @@ import {
   withFileContents,
   withoutOverriddenDefaults,
 } from "../server/container/index.ts";
-import { storeDir, tlsAsClient } from "../server/process/index.ts";
+import { tlsAsClient } from "../server/process/index.ts";
 import { rootPasswordVariable } from "../server/startup/require-logins.ts";
-import { dataDirLockName, inspectDataDir } from "../store/datadir/layout/index.ts";
+import { inspectDataDir } from "../store/datadir/layout/index.ts";
 
 /** Where the package in the image installs its programs. */
 const programs = "/usr/bin";
@@ -114,8 +114,7 @@ function warnUnreachable({ listenClientUrls }: Settings): void {
 }
 
 async function isEmpty(dataDir: string): Promise<boolean> {
-  const options = { lockName: dataDirLockName, applianceStore: storeDir };
-  return (await inspectDataDir(dataDir, options)).holds === "empty";
+  return (await inspectDataDir(dataDir)).holds === "empty";
 }
 
 /**

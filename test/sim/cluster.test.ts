@@ -57,7 +57,7 @@ test("clusters with damage on any number of members return, or print a remedy th
   const seeds = [1, 2, 6, 10, 11, 22, 63, 133, 166, 582683072, 700000114, 700000125, 107622063, 644264057];
   const reports = await passingRuns(seeds, { isDisaster: true });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
-  for (const kind of ["remedy: touch", "remedy: snapshot salvage", "site-wide power cut"])
+  for (const kind of ["remedy: accept-loss", "remedy: salvage", "site-wide power cut"])
     assert.ok(seen.has(kind), `no run has "${kind}"`);
 });
 

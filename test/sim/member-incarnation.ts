@@ -101,7 +101,7 @@ export async function startIncarnation(
       resolve(reason);
     };
   });
-  const dirs = { wal: machine.walDir, snap: "/data/member/snap", store: "/data/store" };
+  const dirs = { wal: machine.walDir, snap: "/data/member/snap", store: "/data/member/store" };
   const begin = async (): Promise<Incarnation> => {
     const world = {
       clock,

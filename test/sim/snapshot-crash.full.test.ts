@@ -43,7 +43,7 @@ const options = { ...simulatedOptions, name: "a", initialCluster };
 const members = initialMembers(initialCluster, { token: options.initialClusterToken, sha1 });
 const own = members.find(({ name }) => name === "a")!.id;
 const leader = members.find(({ name }) => name === "b")!.id;
-const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/store" };
+const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/member/store" };
 const snapshotIndex = 500;
 const term = 7;
 

@@ -23,23 +23,21 @@ import type { StoredAccounts } from "../../store/datadir/index.ts";
 import {
   checkRemains,
   dataNames,
+  findLayout,
   findStoreDisk,
   handOver,
   hostMarker,
   isReplacementUnfinished,
-  MemberLayout,
   type MemberLocation,
   type MemberPaths,
   memberPaths,
   removeAsOwner,
-  replaceMember,
   restoreNotePath,
-  resumeReplacement,
 } from "../../store/datadir/layout/index.ts";
 import { recordChange } from "../durable-changes.ts";
 
 const unfinishedName = "restored";
-const swappedNames = /^(member|\.lock)$/;
+const swappedNames = /^(member|\.lock|REPLACING.*)$/;
 /** What a restore creates in `member`, `member/snap` and `member/store`. */
 const restoredNames = /^(wal|snap|store|RESTORED|CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|[\da-f-]+\.(snap|seg|ldb|log))$/;
 
@@ -120,6 +118,7 @@ export class MemberData {
   /** Completes the swap of an interrupted command, if there is one. */
   async resumeReplacement(): Promise<void> {
     if (!(await isReplacementUnfinished(this.dataDir))) return;
+    const { resumeReplacement } = await import("../../store/datadir/index.ts");
     await this.#locked(() => resumeReplacement(this.#location));
     recordChange("the restored data is in place");
     await this.#handOver(swappedNames);
@@ -169,6 +168,7 @@ export class MemberData {
    * @throws {Error} without changing anything, if a member is using the data
    */
   async replace(time: string): Promise<Replacement> {
+    const { replaceMember } = await import("../../store/datadir/index.ts");
     const { keptAt, putBack } = await this.#locked(() =>
       replaceMember(this.#location, {
         built: this.unfinished.dataDir,
@@ -203,7 +203,7 @@ export class MemberData {
         ? (this.#account ?? (await resolveAccount({ isService: true })))
         : await findAccountById({ uid, gid }));
     await handOver(this.dataDir, { account, names, isDedicated: owner !== undefined });
-    for (const path of (await MemberLayout.find(this.#location)).directories) {
+    for (const path of (await findLayout(this.#location)).directories) {
       if (!(await pathExists(path))) continue;
       // Root itself fills only those directories whose links no other account can change.
       const isFilledByRoot = owner === undefined && path !== resolve(this.#paths.wal);

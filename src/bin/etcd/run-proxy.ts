@@ -47,9 +47,8 @@ import {
   findExposedUrl,
   groupByAddress,
   startServer,
-  storeDir,
 } from "../../server/process/index.ts";
-import { dataDirLockName, lockDataDir, prepareDataDir } from "../../store/datadir/layout/index.ts";
+import { lockDataDir, prepareDataDir } from "../../store/datadir/layout/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import { createAccessRules } from "../../wire/http/index.ts";
 import { describeProxy } from "./describe-proxy.ts";
@@ -99,7 +98,7 @@ async function serve(
       logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
-  await prepareDataDir(settings.dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
+  await prepareDataDir(settings.dataDir);
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const directory = join(settings.dataDir, "proxy");
   await mkdir(directory, { recursive: true, mode: 0o700 });

@@ -9,19 +9,16 @@ export const markerNames = {
   // In the data directory.
   replacing: "REPLACING",
   // In `member`.
-  recover: "RECOVER",
-  recovering: "RECOVERING",
-  moved: "MOVED",
+  state: "STATE",
+  terms: "TERMS",
   restored: "RESTORED",
   origin: "ORIGIN",
-  terms: "TERMS",
-  conflict: "CONFLICT",
-  repairing: "REPAIRING",
-  repairs: "REPAIRS",
-  walRebuilt: "WAL-REBUILT-",
-  raiseRevision: "RAISE-REVISION-",
-  quotaAlarm: "QUOTA-ALARM",
+  // In `member`, as requests from outside. The last two are made by deleting the file.
+  recover: "RECOVER",
+  moved: "MOVED",
   acceptLoss: "ACCEPT-LOSS-",
+  conflict: "CONFLICT",
+  repairs: "REPAIRS",
   // In `member/store`.
   inUse: "IN-USE",
   prepared: "PREPARED",
@@ -36,7 +33,6 @@ export interface MarkerFormat<Content> {
 
 /**
  * The CRC-32C of a line in binary, with a space for 0 and a tab for 1. JSON takes it for white space.
- * They would reject an additional field, or copy its old value to their next version of the file.
  */
 function checksumOf(line: string): string {
   return crc32c(0, Buffer.from(line)).toString(2).padStart(32, "0").replaceAll("0", " ").replaceAll("1", "\t");
@@ -63,7 +59,7 @@ export const textMarker: MarkerFormat<string> = { parse: (text) => text, format:
 /** A file that only exists or not. */
 export const emptyMarker: MarkerFormat<true> = { parse: () => true, format: () => "" };
 
-interface MarkerDisk extends Disk {
+export interface MarkerDisk extends Disk {
   /** Takes the place of `writeFile`, for example to set the owner. It must be atomic and durable too. */
   replace?(path: string, bytes: Buffer): Promise<void>;
 }

@@ -19,7 +19,7 @@ export { exportConditions } from "./metrics/export-conditions.ts";
 export { Counter, Histogram } from "./metrics/instruments.ts";
 export { internalErrorReporter, surviveUncaughtErrors } from "./metrics/internal-errors.ts";
 export { type EtcdMetrics, Metrics } from "./metrics/metrics.ts";
-export { makeDurableDirectory, makeNamesDurable, pathExists, syncTree } from "./names.ts";
+export { makeDurableDirectory, makeNamesDurable, pathExists, syncDirectory, syncTree } from "./names.ts";
 export * from "./privileges.ts";
 export * from "./process-name.ts";
 export * from "./process-stats.ts";
@@ -30,5 +30,13 @@ export * from "./signals.ts";
 export { SocketStore } from "./socket-store.ts";
 export * from "./stage-times.ts";
 export * from "./staged-file.ts";
-export { isRoot, openTrusted, readTrusted, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";
+export {
+  descriptorPath,
+  isRoot,
+  openEntry,
+  openTrusted,
+  readTrusted,
+  rejectUntrustedLinks,
+  resolveTrusted,
+} from "./trusted-path.ts";
 export { withoutFsync } from "./unsynced-disk.ts";

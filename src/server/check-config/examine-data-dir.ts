@@ -14,7 +14,6 @@ import {
   memberPaths,
   peersFilePath,
 } from "../../store/datadir/layout/index.ts";
-import { storeDir } from "../process/index.ts";
 import { finding } from "./catalog.ts";
 
 const about = "--data-dir";
@@ -38,7 +37,7 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
   }
   let report: DataDirReport;
   try {
-    report = await inspectDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
+    report = await inspectDataDir(dataDir);
   } catch (error) {
     const reason = errorMessage(error);
     return {
@@ -171,7 +170,7 @@ function lockedInode(line: string): number | undefined {
 async function examineSpace({ dataDir, quotaBackendBytes }: Settings): Promise<Finding> {
   const { existing } = await nearestExisting(await findStoreDisk(dataDir));
   const { bavail, bsize } = await statfs(existing);
-  const usedBytes = await storeBytes(join(dataDir, storeDir));
+  const usedBytes = await storeBytes(memberPaths(dataDir).store);
   return examineFreeSpace({ freeBytes: bavail * bsize, usedBytes, quotaBytes: quotaBackendBytes });
 }
 

@@ -1,7 +1,7 @@
 import { errorMessage, type Finding, withReadRetries } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { hostDisk, keepAliveDuring, RealClock } from "../../platform/host/index.ts";
-import { isReplacementUnfinished, memberPaths } from "../../store/datadir/layout/index.ts";
+import { memberPaths } from "../../store/datadir/layout/index.ts";
 import { finding } from "./catalog.ts";
 
 const about = "--data-dir";
@@ -22,8 +22,6 @@ export async function examineMemberData(settings: Settings, isRunning: boolean):
     isLearner: false,
   }));
   try {
-    // A start first puts other data into place.
-    if (await isReplacementUnfinished(dataDir)) return [];
     const preview = await keepAliveDuring(
       isRunning ? previewRestart(place) : previewStart({ ...place, name, expected, isAutomatic, forcedBy }),
     );

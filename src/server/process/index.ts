@@ -14,4 +14,3 @@ export {
 export { compareCluster, compareRole } from "./mismatches.ts";
 export { findOtherMember } from "./other-member.ts";
 export { describeStart } from "./start-log.ts";
-export { storeDir } from "./store-dir.ts";

@@ -8,8 +8,7 @@ import {
   type ServiceFile,
 } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
-import { dataDirLockName, inspectDataDir } from "../../store/datadir/layout/index.ts";
-import { storeDir } from "./store-dir.ts";
+import { inspectDataDir } from "../../store/datadir/layout/index.ts";
 
 interface OtherMember {
   /** Follows "the data directory holds no member, and". */
@@ -89,5 +88,5 @@ async function holdsMember(path: string): Promise<boolean> {
 }
 
 async function readContent(path: string): Promise<string> {
-  return (await inspectDataDir(path, { lockName: dataDirLockName, applianceStore: storeDir })).holds;
+  return (await inspectDataDir(path)).holds;
 }

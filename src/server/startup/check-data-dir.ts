@@ -2,14 +2,13 @@ import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { rejectUntrustedLinks } from "../../platform/host/index.ts";
 import {
-  dataDirLockName,
   dataNames,
+  hostMarkerDisk,
   isReplacementUnfinished,
   lockDataDir,
   prepareDataDir,
-  resumeReplacement,
 } from "../../store/datadir/layout/index.ts";
-import { storeDir } from "../process/index.ts";
+import { finishExchange } from "../../store/datadir/state/index.ts";
 
 /**
  * Makes the data directory usable: finishes an interrupted replacement, and imports upstream's data.
@@ -25,13 +24,9 @@ export async function checkDataDir(
   if (await isReplacementUnfinished(dataDir)) {
     await rejectUntrustedLinks(dataDir, dataNames);
     const lock = await lockDataDir(dataDir, { clock, log: logger });
-    try {
-      if (await resumeReplacement(settings)) logger.info("finished replacing the data", { "data-dir": dataDir });
-    } finally {
-      lock.release();
-    }
+    await finishExchange({ dataDir, walDir, disk: hostMarkerDisk(), logger }).finally(() => lock.release());
   }
-  const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
+  const report = await prepareDataDir(dataDir);
   if (report.looseMode !== undefined) {
     logger.warn("data directory is open to other users; expected mode 700", { path: dataDir, mode: report.looseMode });
   }

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { join } from "node:path";
 import { type Clock, withReadRetries } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
@@ -10,11 +9,11 @@ import {
   type SystemdNotify,
   withoutFsync,
 } from "../../platform/host/index.ts";
-import { RequestedRecovery } from "../../store/datadir/layout/index.ts";
+import { memberPaths } from "../../store/datadir/layout/index.ts";
 import type { MemberCerts } from "../certs/index.ts";
 import { type DataFault, type RunningMember, startMember } from "../core/index.ts";
 import type { FoundCluster } from "../join/index.ts";
-import { type MemberTls, storeDir } from "../process/index.ts";
+import type { MemberTls } from "../process/index.ts";
 import type { PeerComparison } from "./conditions/peer-comparison.ts";
 import { connectPeers } from "./connect-peers.ts";
 import type { Listeners } from "./listeners.ts";
@@ -41,17 +40,13 @@ export async function openMember(
     fatal(error: unknown): never;
   },
 ): Promise<RunningMember> {
-  const { dataDir, walDir } = settings;
-  const store = join(dataDir, storeDir);
   const logger = deps.log.logger("server");
   const credentials = await openCredentials(settings, { clock: deps.clock, logger });
   const syncedDisk = withReadRetries(hostDisk({ hasCachedReads: true }), deps.clock);
   const disk = settings.unsafeNoFsync ? withoutFsync(syncedDisk) : syncedDisk;
-  const wal = walDir === "" ? join(dataDir, "member", "wal") : walDir;
-  const dirs = { wal, snap: join(dataDir, "member", "snap"), store };
+  const dirs = memberPaths(settings.dataDir, settings.walDir);
   const { repair, openBackend } = openRepair(settings, { ...deps, dirs, disk, logger });
-  const request = new RequestedRecovery(dataDir, { clock: deps.clock, logger, disk });
-  const recovery = { request, peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
+  const recovery = { peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
   return startMember(
     { ...memberOptions(settings, deps.found), recovery },
     {

@@ -7,14 +7,9 @@ import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { computeClusterId } from "../membership/index.ts";
 import { salvageMetadata } from "../wal/index.ts";
 import { memberTools, withStoppedMember } from "./data-dir.ts";
-import {
-  isOccupied,
-  isReplacementUnfinished,
-  type MemberLocation,
-  memberPaths,
-  replaceMember,
-} from "./layout/index.ts";
+import { isOccupied, isReplacementUnfinished, type MemberLocation, memberPaths } from "./layout/index.ts";
 import { exists } from "./new-directory.ts";
+import { replaceMember } from "./replace-member.ts";
 
 /** Whether any member data exists. A separate WAL directory counts too, as it survives the loss of the data disk. */
 export async function hasMemberData({ dataDir, walDir }: MemberLocation): Promise<boolean> {

@@ -21,11 +21,11 @@ import {
   dataDirLockName,
   dataDirMode,
   fillAsOwner,
+  findLayout,
   findStoreDisk,
   isOccupied,
   isReplacementUnfinished,
   lockDataDir,
-  MemberLayout,
   type MemberLocation,
   memberPaths,
 } from "./layout/index.ts";
@@ -103,7 +103,7 @@ export async function withStoppedMember<T>(
 ): Promise<T> {
   const { dataDir } = location;
   if ((await findOwner(dataDir)) === undefined) await rejectLinksIn(dataDir, location.walDir);
-  return fillAsOwner([dataDir, ...(await MemberLayout.find(location)).directories], async () => {
+  return fillAsOwner([dataDir, ...(await findLayout(location)).directories], async () => {
     await makeDurableDirectory(dataDir, { mode: dataDirMode });
     const lock = await lockWithin(dataDir, tools, lockWaitMs);
     return work().finally(() => lock.release());

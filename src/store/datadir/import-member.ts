@@ -27,11 +27,11 @@ import {
   type MemberPaths,
   memberPaths,
   removeRemains,
-  replaceMember,
   separateWalDir,
 } from "./layout/index.ts";
 import { exists, makeDataDir } from "./new-directory.ts";
 import { writeOrigin } from "./origin.ts";
+import { replaceMember } from "./replace-member.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
 import { checkSameStore, openStoreFile, type StoreFile, type VerifiedStore } from "./store-file.ts";
 import { checkV2BackupOrigin, isV2BackupStore } from "./v2-backup.ts";

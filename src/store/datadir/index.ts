@@ -38,6 +38,7 @@ export {
   readSnapshotFacts,
   restorePoint,
 } from "./point-restore.ts";
+export { replaceMember, resumeReplacement } from "./replace-member.ts";
 export { firstMembers, parseFirstMembers, restoreAsOwner } from "./restore-member.ts";
 export { type AuthState, readSnapshotAuth } from "./snapshot-auth.ts";
 export { openBackendInPlace } from "./stopped-backend.ts";

@@ -3,14 +3,8 @@
 import { constants, copyFile, link, lstat, mkdir, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { hostDisk, makeNamesDurable, syncTree } from "../../platform/host/index.ts";
-import {
-  findStoreDisk,
-  isOccupied,
-  isReservedName,
-  type MemberLocation,
-  removeRemains,
-  replaceMember,
-} from "./layout/index.ts";
+import { findStoreDisk, isOccupied, isReservedName, type MemberLocation, removeRemains } from "./layout/index.ts";
+import { replaceMember } from "./replace-member.ts";
 
 const unfinishedName = ".partial";
 /** This entry distinguishes a data directory from an empty one, so it is renamed last. */

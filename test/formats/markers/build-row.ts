@@ -147,7 +147,7 @@ export function applyStep(directory: string, step: Step): (readonly [from: strin
   } else if ("flip" in step) {
     for (const path of find(directory, step.flip)) {
       const { bytes } = readStart(path);
-      const offset = typeof step.at === "number" ? step.at : bytes.indexOf(step.at);
+      const offset: number = typeof step.at === "number" ? step.at : bytes.indexOf(step.at);
       assert.ok(offset in bytes, `${path} has ${step.at}`);
       overwrite(path, offset, Buffer.of(bytes[offset]! ^ 1));
     }

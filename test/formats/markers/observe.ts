@@ -33,7 +33,8 @@ interface WaitsForLeader {
 }
 
 export type Waits = WaitsForRemedy | WaitsForLeader;
-export type Observation = Serves | Waits | { readonly kind: "exits"; readonly code: number | null; readonly error: string };
+export type Observation =
+  Serves | Waits | { readonly kind: "exits"; readonly code: number | null; readonly error: string };
 
 const remedyPatterns = {
   "start-others": /^start m[23]/,
@@ -94,7 +95,9 @@ function isOutOfService(member: SampleMember): Promise<boolean> {
 
 /** A member responds to no client before it has had a leader. */
 async function queryAsPeer(member: SampleMember): Promise<Observation | undefined> {
-  const position = await member.requestAsPeer<{ role: string; voters?: string; hasAllEntries: boolean }>("/appliance/data");
+  const position = await member.requestAsPeer<{ role: string; voters?: string; hasAllEntries: boolean }>(
+    "/appliance/data",
+  );
   const { role, voters, hasAllEntries } = position;
   return role === "running" && voters?.split(",").length === 3
     ? { kind: "waits", state: "leaderless", hasAllEntries }

@@ -58,7 +58,10 @@ test("the bases are recorded", async (t) => {
   await assert.rejects(async () => {
     for (let count = 0; count < 100; count++) await put(full, "large", "x".repeat(10_000));
   }, /database space exceeded/);
-  await eventually("the alarm is raised", async () => "alarms" in (await full.request<object>("/v3/maintenance/alarm", {})));
+  await eventually(
+    "the alarm is raised",
+    async () => "alarms" in (await full.request<object>("/v3/maintenance/alarm", {})),
+  );
   await full.stop();
 
   const names = ["m1", "m2", "m3"];
@@ -67,7 +70,14 @@ test("the bases are recorded", async (t) => {
   for (const member of three.toReversed()) await member.stop();
 
   // REPAIRS has a wall time, so the rows write it.
-  const portable = ["--sparse", "--exclude=*.damaged", "--exclude=REPAIRS", "--owner=0", "--group=0", "--numeric-owner"];
+  const portable = [
+    "--sparse",
+    "--exclude=*.damaged",
+    "--exclude=REPAIRS",
+    "--owner=0",
+    "--group=0",
+    "--numeric-owner",
+  ];
   const bases = ["old", "new", "rebuilt", "full", "three"];
   execFileSync("tar", ["--create", "--gzip", ...portable, "--file", archive, "--directory", directory, ...bases]);
 });

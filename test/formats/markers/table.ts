@@ -179,7 +179,10 @@ function listReplacements(hasWalDir: boolean): Row[] {
             name: `${name}: without a checksum`,
             steps: [
               ...fill,
-              { write: "data/REPLACING", content: withoutChecksum({ parts: [], walDir: "", keep: before, use: incoming }) },
+              {
+                write: "data/REPLACING",
+                content: withoutChecksum({ parts: [], walDir: "", keep: before, use: incoming }),
+              },
             ],
             outcome: serves(newData, { kept: both }),
           },
@@ -208,7 +211,12 @@ const moved: Row[] = [
     dials: "moved:2380",
     outcome: waitsForLeader(),
   },
-  { name: "MOVED: damaged", base: "old", steps: [move("m1"), damage("MOVED", "moved")], outcome: exits(/MOVED is damaged/) },
+  {
+    name: "MOVED: damaged",
+    base: "old",
+    steps: [move("m1"), damage("MOVED", "moved")],
+    outcome: exits(/MOVED is damaged/),
+  },
 ];
 
 // CONFLICT
@@ -309,7 +317,10 @@ function listInstalls(parts: readonly Part[]): Row[] {
       { take: "wal/*", from: "rebuilt", into: `${wal}/repaired` },
     ),
   ];
-  const moveIn = (directory: string, files = "*"): Step => ({ move: `${directory}/repaired/${files}`, into: directory });
+  const moveIn = (directory: string, files = "*"): Step => ({
+    move: `${directory}/repaired/${files}`,
+    into: directory,
+  });
   const name = `REPAIRING, installing ${parts.join(" and ")}`;
   const base = !isLogLost ? "rebuilt" : discardsBackend ? "old" : "new";
   const outcome = serves(newData, { repairs: 1, kept: parts });
@@ -335,7 +346,12 @@ function listInstalls(parts: readonly Part[]): Row[] {
       steps: [...halfIn, mark("REPAIRING", withoutChecksum(journal("in")))],
       outcome,
     },
-    { name: `${name}: in, damaged`, base, steps: [...halfIn, damage("REPAIRING", "recorded")], outcome: exits(/Cannot/) },
+    {
+      name: `${name}: in, damaged`,
+      base,
+      steps: [...halfIn, damage("REPAIRING", "recorded")],
+      outcome: exits(/Cannot/),
+    },
     { name: `${name}: before the journal is written`, base, steps: staged, outcome: { ...unsafe, kept: both } },
   ];
 }
@@ -464,7 +480,11 @@ const recoveries: Row[] = [
   { name: "RECOVER: the log has grown since", steps: [request("RECOVER", { lastIndex: 9 })], ...ignored },
   { name: "RECOVER: damaged", steps: [request("RECOVER"), damage("RECOVER", "0,")], ...ignored },
   { name: "RECOVERING: the log is unchanged", steps: [request("RECOVERING")], ...recovered },
-  { name: "RECOVERING: expired, the log is unchanged", steps: [request("RECOVERING", { leftMs: -minuteMs })], ...ignored },
+  {
+    name: "RECOVERING: expired, the log is unchanged",
+    steps: [request("RECOVERING", { leftMs: -minuteMs })],
+    ...ignored,
+  },
   {
     name: "RECOVERING: expired, the log has changed",
     steps: [request("RECOVERING", { lastIndex: 9, leftMs: -minuteMs })],
@@ -508,7 +528,10 @@ const quotas: Row[] = [
 const numbered: Step = { move: `${store}/*`, into: `${store}/1` };
 const successor = (number: number): Step => ({ take: "store/*", from: "new", into: `${store}/${number}` });
 /** The WAL of `old` is replaced by one that begins at the index of the successor, as after a leader's snapshot. */
-const snapshotSaved: Step[] = [{ remove: `${member}/{wal,snap}` }, { take: "{wal,snap}", from: "rebuilt", into: member }];
+const snapshotSaved: Step[] = [
+  { remove: `${member}/{wal,snap}` },
+  { take: "{wal,snap}", from: "rebuilt", into: member },
+];
 
 const backends: Row[] = [
   { name: "IN-USE: valid", base: "rebuilt", steps: [numbered, mark("store/IN-USE", "1\n")], outcome: serves(newData) },
@@ -530,7 +553,12 @@ const backends: Row[] = [
     steps: [numbered, successor(2), mark("store/IN-USE", "q\n")],
     outcome: exits(/IN-USE: expected the number of a database/),
   },
-  { name: "IN-USE: missing", base: "rebuilt", steps: [numbered], outcome: exits(/IN-USE: expected the number of a database/) },
+  {
+    name: "IN-USE: missing",
+    base: "rebuilt",
+    steps: [numbered],
+    outcome: exits(/IN-USE: expected the number of a database/),
+  },
   {
     name: "PREPARED: the WAL has its snapshot",
     base: "old",

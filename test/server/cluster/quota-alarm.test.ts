@@ -76,7 +76,7 @@ test("a single member with authentication ends its alarm after a restart with a 
       await ctl(member!, command);
     }
     await member!.stop();
-    const marker = join(member!.dataDir, "member/QUOTA-ALARM");
+    const marker = join(member!.dataDir, "member/STATE");
     assert.ok(existsSync(marker));
     args.push(quota(8));
     member!.start();
@@ -96,7 +96,7 @@ test("the alarm stays beside a member without the setting, which records nothing
     await cluster.moveLeader(m1);
     await m1.logShows(/no report from m2;/, 0);
     assert.ok((await listAlarms(m1)).includes(m2.id));
-    assert.ok(!existsSync(join(m2.dataDir, "member/QUOTA-ALARM")));
+    assert.ok(!existsSync(join(m2.dataDir, "member/STATE")));
   });
 });
 

@@ -8,6 +8,7 @@ import { silentLogger as logger } from "../../../src/store/apply/testing/key-spa
 import { openSimulatedBackend } from "../../../src/store/backend/testing/simulated-backend.ts";
 import { sha1 } from "../../../src/store/datadir/data-dir.ts";
 import { beginLog, leftOutOfRestore } from "../../../src/store/datadir/restore-member.ts";
+import { incoming, writeExchange } from "../../../src/store/datadir/state/index.ts";
 import {
   computeClusterId,
   descendFrom,
@@ -44,7 +45,7 @@ interface Restore {
   addMachine(number: number, join: JoinedCluster): Machine;
 }
 
-/** Like `etcdctl restore` on new machines. They are not switched on. */
+/** Like `etcdctl restore` on new machines, which finish the exchange of their data. They are not switched on. */
 export async function restoreMachines({ file, clock, numbers, parent, addMachine }: Restore): Promise<void> {
   const members = initialMembers(
     numbers.map((number) => ({ name: `m${number}`, peerUrls: [peerUrlOf(number)] })),
@@ -82,5 +83,7 @@ export async function restoreMachines({ file, clock, numbers, parent, addMachine
     await backend.close();
     await beginLog(dirs, { clusterId, memberId, membership, place }, { disk: target, clock, logger });
     await makeNamesDurable(target, dirs.wal);
+    await target.rename("/data/member", `/data/member.${incoming}`);
+    await writeExchange({ disk: target, dataDir: "/data", walDir: "" }, { parts: [], walDir: "", use: incoming });
   }
 }

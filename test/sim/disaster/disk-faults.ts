@@ -3,7 +3,7 @@ import { between, chance, pick, pickSome } from "../world/dice.ts";
 import { dirs, type Machine } from "../world/machine.ts";
 import type { Site } from "./site.ts";
 
-const kinds = { ...fileKinds, marker: /member\/(REPAIRS|REPAIRING|RECOVER)$/ };
+const kinds = { ...fileKinds, marker: /\/(REPAIRS|RECOVER|(STATE|REPLACING)(\.copy)?)$/ };
 
 /** Makes reads fail on some machines, from a few to all of them, for a moment or for longer than any retry. */
 export function failReads({ random, machines, loop, trace, count }: Site): void {

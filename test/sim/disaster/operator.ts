@@ -1,5 +1,6 @@
-import { writeFile } from "../../../src/platform/base/index.ts";
+import { markerNames, writeFile } from "../../../src/platform/base/index.ts";
 import type { MemoryDisk } from "../../../src/platform/base/testing/memory-disk.ts";
+import type { Remedy } from "../../../src/server/core/repair/facts.ts";
 import { recoveryMarkerPath } from "../../../src/store/datadir/layout/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { SimulationFailure } from "../cluster/failure.ts";
@@ -14,7 +15,7 @@ import type { Site } from "./site.ts";
 
 const { AlarmAction, AlarmRequest } = etcdserverpb;
 
-/** Runs the commands that members print, and knows nothing else about their state. */
+/** Follows the remedies that members name, and knows nothing else about their state. */
 export class Operator {
   readonly #site: Site;
   readonly #ledger: Ledger;
@@ -34,9 +35,12 @@ export class Operator {
   /** Follows the remedy of any one member. @throws {SimulationFailure} if none has one */
   async followRemedy(): Promise<void> {
     const { machines, random, trace, count } = this.#site;
-    const all = machines.map((machine) => ({ machine, remedy: this.#readRemedy(machine) }));
-    // These refer to the remedy of another member.
-    const direct = all.filter(({ remedy }) => remedy !== "" && !/etcdctl doctor|shows there/.test(remedy));
+    const direct = machines.flatMap((machine) => {
+      const remedy = this.#findRemedy(machine);
+      // These refer to the remedy of another member.
+      const isElsewhere = remedy?.kind === "doctor" || (remedy?.kind === "salvage" && remedy.at !== undefined);
+      return remedy === undefined || isElsewhere ? [] : { machine, remedy };
+    });
     const { running } = machines[0]!;
     // The recovery has not taken place. Its command would have failed, and doctor names it for any lost quorum.
     if (
@@ -49,29 +53,24 @@ export class Operator {
     }
     if (direct.length === 0) throw new SimulationFailure("a member prints a remedy", this.describe());
     const { machine, remedy } = pick(random, direct);
-    trace.add(`operator follows ${machine.name}: ${remedy}\n${this.describe()}`);
-    const [, index, name] = /after log index (\d+).*: on (\w+), run/.exec(remedy) ?? [];
+    const { kind } = remedy;
+    trace.add(`operator follows ${machine.name}: ${kind}\n${this.describe()}`);
+    count(`remedy: ${kind}`);
     const hasQuorum = machines.some((one) => one.running?.member.raft.isLeader);
-    const applicable = hasQuorum ? remedy : remedy.replace(/if other members have a quorum.*; otherwise/, "");
-    // A repair whose marker is damaged while it exchanges the WAL looks like a wrong `--wal-dir`.
-    const command =
-      hasQuorum && remedy.includes("if other members run, replace this one")
-        ? "init --replace"
-        : /touch|cluster recover|init --replace|snapshot salvage|systemctl restart/.exec(applicable)?.[0];
-    count(`remedy: ${command}`);
-    if (command === "touch") {
-      this.#giveUp(Number(index));
-      await this.#write(machine, /touch ([^ ;]+)/.exec(remedy)![1]!, "");
-    } else if (command === "cluster recover") await this.recover(this.#site.find(name!)!, Number(index));
-    else if (command === "init --replace") this.#site.retire(machine);
-    else if (command === "snapshot salvage") await this.#salvage(machine, remedy);
-    else if (command === "systemctl restart") await this.#restart(machine);
-    else throw new SimulationFailure("a remedy is a command", remedy);
+    if (kind === "accept-loss") {
+      this.#giveUp(remedy.index);
+      await this.#write(machine, `/data/member/${markerNames.acceptLoss}${remedy.index}`, "");
+    } else if (kind === "recover")
+      await this.recover(this.#site.find(`m${numberOf(remedy.at.peerUrls[0]!)}`)!, remedy.index);
+    else if (kind === "replace" || (kind === "replace-or-salvage" && hasQuorum)) this.#site.retire(machine);
+    else if (kind === "salvage" || kind === "replace-or-salvage") await this.#salvage(machine, kind !== "salvage");
+    else if (kind === "restart" || kind === "retry") await this.#restart(machine);
+    else throw new SimulationFailure("a remedy is a command", this.describe());
   }
 
   describe(): string {
     const describe = (one: Machine): string =>
-      `${one.name} (${one.running ? "runs" : "down"}): ${one.condition?.detail} => ${this.#readRemedy(one)}`;
+      `${one.name} (${one.running ? "runs" : "down"}): ${one.condition?.detail} => ${one.condition?.remedy || this.#site.refusals.get(one)}`;
     return this.#site.machines.map(describe).join("\n");
   }
 
@@ -122,8 +121,7 @@ export class Operator {
    * A member that has lost its ID with both its WAL and its backend may have nothing left to salvage. So may one whose
    * whole backend is damaged, because the WAL has no entries after a restore or a repair.
    */
-  async #salvage(machine: Machine, remedy: string): Promise<void> {
-    const hasLostId = /init --replace.*; otherwise salvage/.test(remedy);
+  async #salvage(machine: Machine, hasLostId: boolean): Promise<void> {
     await salvageAndRestore(machine, {
       site: this.#site,
       ledger: this.#ledger,
@@ -131,8 +129,12 @@ export class Operator {
     });
   }
 
-  #readRemedy(machine: Machine): string {
-    return machine.condition?.remedy || (machine.running === undefined && this.#site.refusals.get(machine)) || "";
+  /** Members that could be started are running by now, or lost. */
+  #findRemedy(machine: Machine): Remedy | undefined {
+    let remedy =
+      machine.action ?? (machine.running === undefined ? this.#site.refusals.get(machine)?.action : undefined);
+    while (remedy?.kind === "start") remedy = remedy.otherwise;
+    return remedy;
   }
 
   #giveUp(index: number): void {

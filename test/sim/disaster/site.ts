@@ -25,7 +25,7 @@ export class Site {
   readonly machines: Machine[] = [];
   readonly faults = new Map<string, number>();
   /** The last message of each member whose start was refused. */
-  readonly refusals = new Map<Machine, string>();
+  readonly refusals = new Map<Machine, StartError>();
   /** An operator who gives up entries replaces it. */
   log = new LogChecker();
   error: unknown;
@@ -82,9 +82,8 @@ export class Site {
       beginsStoreLog() {},
       started: (machine) => this.refusals.delete(machine),
       failed: (machine, error) => {
-        const isRefusal = error instanceof StartError || /interrupted recovery/.test(String(error));
-        if (!(isRefusal && machine.isDamaged)) return this.fail(error);
-        this.refusals.set(machine, String(error));
+        if (!(error instanceof StartError && machine.isDamaged)) return this.fail(error);
+        this.refusals.set(machine, error);
         loop.after(restartMs, () => machine.switchOn());
       },
     };

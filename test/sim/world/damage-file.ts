@@ -33,7 +33,7 @@ export function damageFile(
   machine.isDamaged = true;
   const [kind, pattern] = pick(random, Object.entries(kinds));
   const files = [...disks.files.walk("/data")].filter(([path, file]) => pattern.test(path) && file.syncedBytes > 0);
-  // Only here is the store outside the member's directory, which a repair needs for its record.
+  // Without a WAL, the member is new.
   if (files.length === 0 || disks.files.walk(dirs.wal).next().done) return;
   const [path, file] = pick(random, files);
   const { syncedBytes } = file;

@@ -20,9 +20,8 @@ import {
   type RunningMember,
   startMember,
 } from "../../../src/server/core/index.ts";
-import { stagingDirs } from "../../../src/server/core/open/install-files.ts";
+import { stagingDirs } from "../../../src/server/core/repair/staged-files.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
-import { RequestedRecovery } from "../../../src/store/datadir/layout/index.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
 import { MachineDisks, type StoreProfile } from "./machine-disks.ts";
@@ -75,7 +74,7 @@ type State =
   /** Its member was removed from the cluster. */
   | { readonly kind: "retired" };
 
-export const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/store" };
+export const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/member/store" };
 
 /** A machine that runs one member: it is switched on, crashes, and is switched on again with the state of its disks. */
 export class Machine {
@@ -160,6 +159,10 @@ export class Machine {
   /** What its status line says about its data, if it has one. */
   get condition(): DataCondition | undefined {
     return this.isRepairing || this.running !== undefined ? this.#repair?.condition : undefined;
+  }
+
+  get action(): Repair["action"] {
+    return this.condition && this.#repair?.action;
   }
 
   switchOn(fault?: DataFault): void {
@@ -248,14 +251,13 @@ export class Machine {
       ? this.#openRepair(incarnation, { clock, disk, openOffline: openBackend, fault })
       : undefined;
     this.#repair = repair;
-    const request = new RequestedRecovery("/data", { clock, disk, logger: this.#logger() });
     const metrics = new Metrics();
     this.cleanScrubsAtMs = [];
     metrics.etcd.etcd_server_data_checks_total.labels("scrub").inc = () => {
       if (repair?.condition.state === "intact") this.cleanScrubsAtMs.push(loop.nowMs);
     };
     const running: RunningMember = await startMember(
-      { ...this.#options, recovery: { request, peerUrls: [] } },
+      { ...this.#options, recovery: { peerUrls: [] } },
       {
         clock,
         random,

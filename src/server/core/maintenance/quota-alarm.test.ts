@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
+import { StateRecord } from "../../../store/datadir/state/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { QuotaAlarm } from "./quota-alarm.ts";
 
@@ -9,23 +12,21 @@ const alarmOf = (memberId: bigint) => etcdserverpb.AlarmMember.create({ memberId
 async function startMember(sizeBytes: number) {
   const alarms: etcdserverpb.AlarmMember[] = [];
   const warnings: string[] = [];
-  const disk = { hasMarker: false, isFull: false };
+  const disk = new MemoryDisk();
+  await disk.makeDirectory("/data/member");
   const state = { alarms: { list: () => alarms }, store: { sizeBytes }, quota: { limitBytes: 100 } };
-  const marker = {
-    exists: async () => disk.hasMarker,
-    async write() {
-      if (disk.isFull) throw new Error("ENOSPC");
-      disk.hasMarker = true;
-    },
-    async remove() {
-      disk.hasMarker = false;
-    },
-  };
   const logger = { debug() {}, info() {}, error() {}, warn: (message: string) => void warnings.push(message) };
-  const load = () => QuotaAlarm.load({ ownId: 1n, state, marker, logger });
-  const own = await load();
-  const raise = () => own.raising(Promise.resolve().then(() => alarms.push(alarmOf(1n))));
-  const restart = () => own.flush().then(load);
+  const dirs = { wal: "/data/member/wal", snap: "/data/member/snap" };
+  let record: StateRecord | undefined;
+  const restart = async () => {
+    await record?.flush();
+    record = new StateRecord({ disk, dirs, clock: new ManualClock() });
+    await record.load();
+    return new QuotaAlarm({ ownId: 1n, state, record, logger });
+  };
+  const own = await restart();
+  own.start();
+  const raise = () => own.raise(async () => alarms.push(alarmOf(1n)));
   return { own, alarms, state, disk, warnings, raise, restart };
 }
 
@@ -46,12 +47,33 @@ test("the alarm of a full database is remembered across a restart, and forgotten
   // Other entries are applied while the alarm is on its way.
   own.applied();
   await raising;
-  assert.equal((await restart()).report()!.ownsAlarm, true);
+  const next = await restart();
+  assert.equal(next.report()!.ownsAlarm, true);
+  next.start();
   alarms.pop();
-  own.applied();
+  next.applied();
   alarms.push(alarmOf(1n));
-  assert.equal(own.report()!.ownsAlarm, false);
+  assert.equal(next.report()!.ownsAlarm, false);
   assert.equal((await restart()).report()!.ownsAlarm, false);
+});
+
+test("after a crash, the cause is kept while the log is replayed, and only then compared with the alarms", async () => {
+  for (const isReplayed of [true, false]) {
+    const { alarms, raise, restart } = await startMember(99);
+    await raise();
+    alarms.pop();
+    const next = await restart();
+    next.applied();
+    if (isReplayed) alarms.push(alarmOf(1n));
+    next.start();
+    alarms.push(alarmOf(2n));
+    assert.equal(next.report()!.ownsAlarm, isReplayed);
+  }
+});
+
+test("the cause is durable before the alarm is proposed", async () => {
+  const { own, disk } = await startMember(99);
+  await own.raise(async () => assert.match(`${await disk.readFile("/data/member/STATE.copy")}`, /NOSPACE/));
 });
 
 test("an alarm that one large request raises is not the member's own, or it would flap", async () => {
@@ -62,14 +84,17 @@ test("an alarm that one large request raises is not the member's own, or it woul
 
 test("a proposal that fails leaves no claim to a later alarm", async () => {
   const { own, alarms, restart } = await startMember(99);
-  await assert.rejects(own.raising(Promise.reject(new Error("timed out"))), /timed out/);
+  await assert.rejects(
+    own.raise(() => Promise.reject(new Error("timed out"))),
+    /timed out/,
+  );
   alarms.push(alarmOf(1n));
   assert.equal((await restart()).report()!.ownsAlarm, false);
 });
 
-test("a marker that cannot be written costs only the memory after a restart", async () => {
+test("a cause that cannot be written costs only the memory after a restart", async () => {
   const { own, disk, warnings, raise, restart } = await startMember(99);
-  disk.isFull = true;
+  disk.configure({ capacityBytes: 0 });
   await raise();
   assert.equal(own.report()!.ownsAlarm, true);
   assert.equal((await restart()).report()!.ownsAlarm, false);

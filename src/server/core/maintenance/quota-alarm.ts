@@ -1,6 +1,6 @@
-// An alarm has no cause, and its format is upstream's. So a member that raises NOSPACE because its database is full
-// records that in the marker file QUOTA-ALARM, which outlasts the restart that a larger quota needs.
-import { errorMessage, type Logger, type MarkerFile, SerialQueue } from "../../../platform/base/index.ts";
+// A member that raises NOSPACE because its database is full records that, as a larger quota needs a restart.
+import { errorMessage, type Logger } from "../../../platform/base/index.ts";
+import type { StateRecord } from "../../../store/datadir/state/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { QuotaReport } from "../../peer/index.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
@@ -20,39 +20,42 @@ interface QuotaAlarmDeps {
     readonly store: { readonly sizeBytes: number };
     readonly quota: { readonly limitBytes: number };
   };
-  readonly marker: Pick<MarkerFile<true>, "exists" | "write" | "remove">;
+  readonly record: Pick<StateRecord, "ownsAlarm" | "setOwnAlarm" | "flush">;
   readonly logger: Logger;
 }
 
 /** What this member knows about its own NOSPACE alarm. If in doubt, the alarm is not the quota's, and so it stays. */
 export class QuotaAlarm {
   readonly #deps: QuotaAlarmDeps;
-  readonly #writes = new SerialQueue();
-  #isOwn: boolean;
+  #isReady = false;
   #proposals = 0;
 
-  private constructor(deps: QuotaAlarmDeps, isOwn: boolean) {
+  constructor(deps: QuotaAlarmDeps) {
     this.#deps = deps;
-    this.#isOwn = isOwn;
   }
 
-  static async load(deps: QuotaAlarmDeps): Promise<QuotaAlarm> {
-    return new QuotaAlarm(deps, await deps.marker.exists());
+  /** Call this when the member is ready. Until then, it may not have applied the alarm that it raised before a crash. */
+  start(): void {
+    this.#isReady = true;
+    this.applied();
   }
 
-  /** Call this when the quota has rejected a request, with the proposal of this member's alarm. */
-  async raising(proposal: Promise<unknown>): Promise<void> {
-    if (!this.#hasRoom) this.#set(true);
+  /** Call this when the quota has rejected a request. The cause is durable before the alarm is proposed. */
+  async raise(propose: () => Promise<unknown>): Promise<void> {
     this.#proposals++;
-    await proposal.finally(() => {
+    try {
+      if (!this.#hasRoom && !this.#isOwn) this.#set(true);
+      await this.#deps.record.flush();
+      await propose();
+    } finally {
       this.#proposals--;
       this.applied();
-    });
+    }
   }
 
   /** Call this when entries were applied. It forgets an alarm that has ended, as the next may have another cause. */
   applied(): void {
-    if (!this.#isOwn || this.#proposals > 0) return;
+    if (!this.#isOwn || !this.#isReady || this.#proposals > 0) return;
     const { state, ownId } = this.#deps;
     if (!state.alarms.list(NOSPACE).some(({ memberId }) => memberId === ownId)) this.#set(false);
   }
@@ -63,9 +66,8 @@ export class QuotaAlarm {
     return { hasRoom: this.#hasRoom, ownsAlarm: this.#isOwn };
   }
 
-  /** Resolves when the marker file is up to date. */
-  flush(): Promise<void> {
-    return this.#writes.run(async () => undefined);
+  get #isOwn(): boolean {
+    return this.#deps.record.ownsAlarm("NOSPACE");
   }
 
   get #hasRoom(): boolean {
@@ -74,11 +76,9 @@ export class QuotaAlarm {
   }
 
   #set(isOwn: boolean): void {
-    if (isOwn === this.#isOwn) return;
-    this.#isOwn = isOwn;
-    const { marker, logger } = this.#deps;
-    this.#writes
-      .run(() => (isOwn ? marker.write(true) : marker.remove()))
+    const { record, logger } = this.#deps;
+    record
+      .setOwnAlarm("NOSPACE", isOwn)
       .catch((error: unknown) => logger.warn("failed to record the cause of an alarm", { error: errorMessage(error) }));
   }
 }

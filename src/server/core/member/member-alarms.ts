@@ -14,7 +14,7 @@ interface AlarmDeps {
   readonly state: { readonly alarms: Pick<LiveState["alarms"], "list"> };
   readonly cluster: { readonly version: string | undefined };
   readonly proposer: Pick<Proposer, "request">;
-  readonly quotaAlarm?: Pick<QuotaAlarm, "raising"> | undefined;
+  readonly quotaAlarm?: Pick<QuotaAlarm, "raise"> | undefined;
   /** Why writes cannot be persisted right now; undefined if they can. */
   diskFault(): string | undefined;
 }
@@ -66,8 +66,8 @@ export class MemberAlarms {
   async raise(alarm: etcdserverpb.AlarmType, memberId = this.#deps.id): Promise<void> {
     const raised = this.#deps.state.alarms.list(alarm);
     if (raised.some((one) => one.memberId === memberId)) return;
-    const proposal = this.request(AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId, alarm }));
-    if (alarm === AlarmType.NOSPACE) await this.#deps.quotaAlarm?.raising(proposal);
-    await proposal;
+    const propose = () => this.request(AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId, alarm }));
+    const quotaAlarm = alarm === AlarmType.NOSPACE ? this.#deps.quotaAlarm : undefined;
+    await (quotaAlarm?.raise(propose) ?? propose());
   }
 }

@@ -7,10 +7,10 @@ import { readCommitted } from "../../../store/wal/index.ts";
 import type { MemberDeps, MemberIdentity, MemberPlace } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import type { Repair } from "../repair/repair.ts";
+import { stagingDirs } from "../repair/staged-files.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
 import { replayEntries } from "../state-machine/replay.ts";
 import { hashForStore } from "../users/member-users.ts";
-import { stagingDirs } from "./install-files.ts";
 
 export interface BuildDeps extends Pick<MemberDeps, "credentials"> {
   readonly options: MemberOptions;

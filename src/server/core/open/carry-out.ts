@@ -1,20 +1,21 @@
 // Carries out a plan of `decide`. The replacements are complete and durable before any of the member's files is moved.
-import { formatHexId, isDiskFull } from "../../../platform/base/index.ts";
+import { type Disk, isDiskFull, removeTree } from "../../../platform/base/index.ts";
 import { makeNamesDurable } from "../../../platform/host/index.ts";
-import type { Backend } from "../../../store/backend/index.ts";
+import { type Backend, listAsidePaths } from "../../../store/backend/index.ts";
+import type { MemberState } from "../../../store/datadir/state/index.ts";
 import { encodeV2State, loadMembership } from "../../../store/membership/index.ts";
-import { restoreTerm } from "../../../store/wal/index.ts";
-import type { MemberPlace } from "../options/member-deps.ts";
+import { removeLogAside, restoreTerm } from "../../../store/wal/index.ts";
+import type { MemberDirs, MemberPlace } from "../options/member-deps.ts";
 import { describeDamage, listAddresses } from "../repair/data-fault.ts";
 import { describeFaults } from "../repair/describe-decision.ts";
 import type { LogStep, Plan } from "../repair/facts.ts";
 import type { Inspection } from "../repair/inspect-data.ts";
 import { readLogAfter } from "../repair/inspect-log.ts";
 import { compareEntries } from "../repair/positions.ts";
+import { removeStaged, stagingDirs } from "../repair/staged-files.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
 import { type BuildDeps, fetchBackend, replayLog } from "./build-backend.ts";
 import { finishReplacement } from "./finish-replacement.ts";
-import { installFiles, removeBackendAside, removeStaged, stagingDirs } from "./install-files.ts";
 import { continueAfter, toConfiguration } from "./log-and-store.ts";
 import { createLog, withTermOf } from "./open-log.ts";
 
@@ -24,28 +25,30 @@ interface PlanDeps extends BuildDeps {
 
 /** @returns the error if no replacement could be built. The member then has all the data that it had. */
 export async function carryOut(plan: Plan, deps: PlanDeps): Promise<string | undefined> {
-  const { repair, inspection, identity } = deps;
+  const { repair, inspection } = deps;
   const { disk, dirs, logger } = repair.deps;
-  const cause = describeFaults(inspection);
+  const [discardsBackend, isLogLost] = [replacesBackend(plan), plan.log.kind === "rewrite"];
   let failure: string | undefined;
   for (const from of plan.backend.kind === "fetch" ? plan.backend.from : [undefined]) {
     await removeStaged(disk, dirs);
-    failure = await build(plan, { ...deps, from }).then(() => undefined, describeFailure);
-    if (failure === undefined) break;
+    const built = await build(plan, { ...deps, from }).catch(describeFailure);
+    if (typeof built !== "string") {
+      if (discardsBackend) await removeBackendAside(disk, dirs);
+      if (isLogLost) await removeLogAside(disk, dirs);
+      const fault = { cause: describeFaults(inspection), peers: listAddresses(inspection.others) };
+      await repair.record.install({ ...fault, discardsBackend, isLogLost }, built ?? repair.record.state.rebuilt);
+      return undefined;
+    }
+    failure = built;
     logger.warn("failed to repair the member's data", { way: plan.backend.kind, error: failure });
   }
-  if (failure !== undefined) return removeStaged(disk, dirs).then(() => failure);
-  const isLogLost = plan.log.kind === "rewrite";
-  const ids = { memberId: formatHexId(identity.memberId), clusterId: formatHexId(identity.clusterId) };
-  await installFiles(repair, {
-    cause,
-    peers: listAddresses(inspection.others),
-    discardsBackend: replacesBackend(plan),
-    isDiverged: inspection.backend.kind === "diverged",
-    isLogLost,
-    identity: isLogLost ? ids : undefined,
-  });
-  return undefined;
+  await removeStaged(disk, dirs);
+  return failure;
+}
+
+/** Removes the backend that the previous repair has replaced. */
+async function removeBackendAside(disk: Disk, { store }: MemberDirs): Promise<void> {
+  for (const path of listAsidePaths(store)) await removeTree(disk, path);
 }
 
 function describeFailure(error: unknown): string {
@@ -56,7 +59,11 @@ function replacesBackend({ backend }: Plan): boolean {
   return backend.kind === "fetch" || backend.kind === "replay";
 }
 
-async function build(plan: Plan, deps: PlanDeps & { readonly from: MemberPlace | undefined }): Promise<void> {
+/** @returns what to record if the new WAL may lack acknowledged entries */
+async function build(
+  plan: Plan,
+  deps: PlanDeps & { readonly from: MemberPlace | undefined },
+): Promise<MemberState["rebuilt"]> {
   const { disk, dirs, clock, logger, openOffline } = deps.repair.deps;
   const { found } = deps.inspection;
   const step = plan.backend;
@@ -65,6 +72,7 @@ async function build(plan: Plan, deps: PlanDeps & { readonly from: MemberPlace |
   await makeNamesDurable(disk, path);
   if ((await disk.freeBytes(path)) < step.bytes) await removeBackendAside(disk, dirs);
   let backend = await openOffline(path);
+  let rebuilt: MemberState["rebuilt"];
   try {
     if (step.kind === "fetch") await fetchBackend(backend, { ...deps, from: deps.from!, indexMin: step.indexMin });
     if (found.kind === "usable") {
@@ -74,18 +82,19 @@ async function build(plan: Plan, deps: PlanDeps & { readonly from: MemberPlace |
       await replayLog(backend, { ...deps, lastIndex: found.begin });
     }
     await backend.commit({ sync: true });
-    if (plan.log.kind === "rewrite") await rewriteLog(plan.log, { ...deps, backend });
+    if (plan.log.kind === "rewrite") rebuilt = await rewriteLog(plan.log, { ...deps, backend });
   } finally {
     await backend.close();
   }
   await disk.syncDirectory(path);
+  return rebuilt;
 }
 
 /** Writes a WAL into the staging directories. It begins with a snapshot of the backend. */
 async function rewriteLog(
   step: LogStep & { readonly kind: "rewrite" },
   { repair, identity, inspection, backend }: PlanDeps & { readonly backend: Backend },
-): Promise<void> {
+): Promise<MemberState["rebuilt"]> {
   const { disk, dirs, logger } = repair.deps;
   const start = backend.consistentIndex;
   const { entries } = await readLogAfter(start, repair.deps);
@@ -124,11 +133,11 @@ async function rewriteLog(
   } finally {
     await log.wal.close();
   }
-  if (step.incomplete?.raisesRevision) await repair.journal.markLoss(hardState.term);
-  if (step.incomplete !== undefined) await repair.journal.markIncomplete(hardState.term);
   logger.warn("rebuilt the WAL", {
     "last-index": last.index,
     term: hardState.term,
     "accepted-loss-after": step.incomplete?.acceptedIndex,
   });
+  const lossTerm = step.incomplete?.raisesRevision ? hardState.term : (repair.record.state.rebuilt?.lossTerm ?? 0);
+  return step.incomplete && { term: hardState.term, lossTerm };
 }

@@ -82,8 +82,11 @@ test("a backend that falls behind the WAL after its inspection is repaired by th
     await running.stop();
     assert.equal(payloads.length, keyCount);
     assert.equal(repair.condition.state, "intact");
-    assert.equal(repair.journal.recent.length, 1);
-    assert.match(repair.journal.recent[0]!.cause, /^the backend at \S+ is at index 0, but the WAL starts after index/);
+    assert.equal(repair.condition.repairs.length, 1);
+    assert.match(
+      repair.condition.repairs[0]!.cause,
+      /^the backend at \S+ is at index 0, but the WAL starts after index/,
+    );
   };
   await passTimeUntil(machine.clock, story());
 });

@@ -5,7 +5,6 @@ import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { MemberDeps, MemberDirs } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import { type DataFault, describeDamage, isStoreDamage } from "../repair/data-fault.ts";
-import type { Facts } from "../repair/facts.ts";
 import type { FoundLog } from "../repair/inspect-log.ts";
 import { uncachedDisk } from "../repair/scrubber.ts";
 import type { RuntimeDeps } from "../runtime/runtime-deps.ts";
@@ -16,7 +15,8 @@ import { listMembers, openMemberLog } from "./open-log.ts";
 import { repairData } from "./repair-data.ts";
 import { BackendBehindError } from "./start-error.ts";
 
-type DataDeps = MemberDeps & Pick<RuntimeDeps, "repair" | "storeFiles" | "load"> & { readonly dirs: MemberDirs };
+type DataDeps = MemberDeps &
+  Pick<RuntimeDeps, "repair" | "record" | "storeFiles" | "load"> & { readonly dirs: MemberDirs };
 
 interface OpenedData {
   readonly log: OpenedLog;
@@ -26,10 +26,9 @@ interface OpenedData {
 /** @throws {StartError} with a remedy if the data is damaged and cannot be repaired */
 export async function openData(options: MemberOptions, deps: DataDeps): Promise<OpenedData> {
   const { repair } = deps;
-  if (repair === undefined) return open(options, deps);
-  const forcedBy = await findForce(options);
+  if (repair === undefined) return deps.record.load().then(() => open(options, deps));
   const expected = options.join?.members ?? listMembers(options, deps.sha1);
-  const repairDeps = { ...deps, options, repair, forcedBy, expected };
+  const repairDeps = { ...deps, options, repair, expected };
   const found = await repairData({ ...repairDeps, fault: repair.deps.fault });
   try {
     return await open(options, { ...deps, found });
@@ -48,11 +47,6 @@ function findFault(error: unknown): DataFault | undefined {
   if (!isStoreDamage(error) && !(error instanceof BoltError)) return undefined;
   // Loading checks more than checksums.
   return { kind: "damaged", cause: describeDamage(error), peers: [], isFatal: true, isHidden: !isUnreadable(error) };
-}
-
-async function findForce({ forceNewCluster, recovery }: MemberOptions): Promise<Facts["forcedBy"]> {
-  if (forceNewCluster !== undefined) return "flag";
-  return (await recovery?.request.isClaimed()) ? "recovery" : undefined;
 }
 
 async function open(options: MemberOptions, deps: DataDeps & { readonly found?: FoundLog }): Promise<OpenedData> {

@@ -1,7 +1,7 @@
 // Makes a data directory fit for a start: inspects it, decides, and acts, until there is nothing left to do.
 import { parseHexId, sleep } from "../../../platform/base/index.ts";
+import { listAcceptedLosses } from "../../../store/datadir/state/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
-import { conflictMarker, findConflict } from "../repair/conflict.ts";
 import type { DataFault } from "../repair/data-fault.ts";
 import { decide } from "../repair/decide.ts";
 import { type DataStatus, describeFaults, describeObstacle } from "../repair/describe-decision.ts";
@@ -13,12 +13,10 @@ import { intact, type Repair } from "../repair/repair.ts";
 import { surveyCluster } from "../repair/survey-cluster.ts";
 import type { BuildDeps } from "./build-backend.ts";
 import { carryOut } from "./carry-out.ts";
-import { removeStaged, resumeInstall } from "./install-files.ts";
 import { StartError } from "./start-error.ts";
 
 interface RepairDataDeps extends Omit<BuildDeps, "identity"> {
   readonly fault: DataFault | undefined;
-  readonly forcedBy: Facts["forcedBy"];
   readonly expected: readonly ClusterMember[];
 }
 
@@ -28,6 +26,7 @@ interface RepairDataDeps extends Omit<BuildDeps, "identity"> {
  */
 interface Round {
   readonly inspection: Inspection;
+  readonly forcedBy: Facts["forcedBy"];
   failures: Facts["failures"];
   untilMs: number;
 }
@@ -43,7 +42,6 @@ export async function repairData(deps: RepairDataDeps): Promise<FoundLog> {
   const { clock } = repair.deps;
   let { fault } = deps;
   if (fault !== undefined) await recordFault(repair, fault);
-  await awaitChoice(deps);
   let waiting = { remedy: "", sinceMs: 0 };
   let round: Round | undefined;
   for (;;) {
@@ -55,7 +53,7 @@ export async function repairData(deps: RepairDataDeps): Promise<FoundLog> {
       continue;
     }
     const status = decision.kind === "start" ? intact : describeObstacle(decision, { ...repair.deps, ...inspection });
-    if (decision.kind === "refuse") throw new StartError(formatRefusal(status));
+    if (decision.kind === "refuse") throw new StartError(formatRefusal(status), status.action);
     if (decision.kind !== "wait") {
       repair.report(status);
       return inspection.found;
@@ -63,31 +61,21 @@ export async function repairData(deps: RepairDataDeps): Promise<FoundLog> {
     if (status.remedy !== waiting.remedy) waiting = { remedy: status.remedy, sinceMs: clock.monotonicMs() };
     const waitedMs = clock.monotonicMs() - waiting.sinceMs;
     const isEarly = status.state === "repairing" && waitedMs < remedyDelayMs;
-    repair.delay(isEarly ? { ...status, remedy: "" } : status);
+    repair.delay(isEarly ? { state: status.state, detail: status.detail, remedy: "" } : status);
     await sleep(clock, Math.min(retryMsMin + waitedMs, startRetryMsMax));
   }
 }
 
-/** Waits until an operator has ended a conflict with the leader's log. A forced start chooses this member's history. */
-async function awaitChoice({ repair, forcedBy }: RepairDataDeps): Promise<void> {
-  if (forcedBy !== undefined) await conflictMarker(repair.deps).remove();
-  for (let status = await findConflict(repair.deps); status !== undefined; status = await findConflict(repair.deps)) {
-    repair.delay(status);
-    await sleep(repair.deps.clock, startRetryMsMax);
-  }
-}
-
 async function beginRound(deps: RepairDataDeps): Promise<Round> {
-  const { repair } = deps;
-  const { disk, dirs, clock } = repair.deps;
-  const { journal } = repair;
-  const startMs = clock.monotonicMs();
-  await journal.load();
-  await resumeInstall(repair);
-  // A journal that cannot be read may describe these files.
-  if (!journal.isDamaged) await removeStaged(disk, dirs);
-  const inspection = await inspectData({ ...repair.deps, ...deps, journal });
-  return { inspection, failures: {}, untilMs: findRepeatTime(startMs, clock.monotonicMs()) };
+  const { record, deps: place } = deps.repair;
+  const startMs = place.clock.monotonicMs();
+  await record.load();
+  const recovers = deps.options.recovery !== undefined && record.state.recovery !== undefined;
+  const forcedBy = deps.options.forceNewCluster !== undefined ? "flag" : recovers ? "recovery" : undefined;
+  // A forced start chooses this member's history.
+  if (forcedBy !== undefined && record.state.pending?.kind === "conflict") await record.endConflict();
+  const inspection = await inspectData({ ...place, ...deps, record, forcedBy, acceptedIndexes: [] });
+  return { inspection, forcedBy, failures: {}, untilMs: findRepeatTime(startMs, place.clock.monotonicMs()) };
 }
 
 function findRepeatTime(startMs: number, nowMs: number): number {
@@ -100,16 +88,17 @@ function formatRefusal({ detail, remedy }: DataStatus): string {
 
 /** Damage is not recorded: each start verifies it again, and so withdraws a wrong verdict. */
 async function recordFault(repair: Repair, { kind, cause, peers }: DataFault): Promise<void> {
-  if (kind === "conflict") return conflictMarker(repair.deps).write({ cause, peers });
-  repair.delay({ state: "repairing", detail: `repairing its data: ${cause}`, remedy: "" });
+  if (kind !== "conflict") repair.delay({ state: "repairing", detail: `repairing its data: ${cause}`, remedy: "" });
   if (kind === "damaged") return;
-  const isDiverged = kind === "diverged";
-  await repair.journal.setPending({ cause, peers, isDiverged, discardsBackend: isDiverged, isLogLost: !isDiverged });
+  await repair.record.load();
+  const note = { cause, peers };
+  await repair.record.setPending(kind === "diverged" ? { kind: "backend", backend: kind, ...note } : { kind, ...note });
 }
 
 /** Decides, and carries out plans until one succeeds or there is none left. */
 async function attempt(round: Round, deps: RepairDataDeps): Promise<Exclude<Decision, { readonly kind: "survey" }>> {
-  const { repair, forcedBy, fault } = deps;
+  const { repair, fault } = deps;
+  const { forcedBy } = round;
   const { clock, sources } = repair.deps;
   const inspection = await withRemedies(round.inspection, repair);
   const { position, isLearner } = inspection;
@@ -124,7 +113,7 @@ async function attempt(round: Round, deps: RepairDataDeps): Promise<Exclude<Deci
       repair.delay({ state: "repairing", detail: `repairing its data: ${describeFaults(inspection)}`, remedy: "" });
     }
     if (decision.kind === "survey") {
-      const addresses = repair.journal.pending?.peers ?? fault?.peers ?? [];
+      const addresses = repair.record.state.pending?.peers ?? fault?.peers ?? [];
       const needsHashes = (assumed: ClusterFacts): boolean => decideWith(assumed).kind === "repair";
       // Damage to both the WAL and the backend can hide every member that is still in the cluster.
       const mayLackMembers = inspection.log.kind === "damaged" && inspection.backend.kind !== "intact";
@@ -143,10 +132,11 @@ async function attempt(round: Round, deps: RepairDataDeps): Promise<Exclude<Deci
 }
 
 /** Adds what an operator may have done since the inspection. */
-async function withRemedies(inspection: Inspection, { journal, deps }: Repair): Promise<Inspection> {
+async function withRemedies(inspection: Inspection, repair: Repair): Promise<Inspection> {
   const { position } = inspection;
+  const { record, deps } = repair;
+  const acceptedIndexes = await listAcceptedLosses(deps.disk, record.dir);
+  repair.acceptedIndexes = acceptedIndexes;
   if (position === undefined) return inspection;
-  await journal.loadNames();
-  const { acceptedIndexes } = journal;
   return { ...inspection, position: { ...position, acceptedIndexes }, freeBytes: await findRepairSpace(deps) };
 }

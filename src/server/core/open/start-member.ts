@@ -1,12 +1,11 @@
-import { dirname } from "node:path";
-import { emptyMarker, MarkerFile, markerNames } from "../../../platform/base/index.ts";
-import type { PersistedState } from "../../../raft/index.ts";
 import { SimpleTokens } from "../../../store/auth/index.ts";
+import { claimRecovery, endRecovery, removeAcceptedLosses, StateRecord } from "../../../store/datadir/state/index.ts";
 import { rebuildV2 } from "../../../store/snapshot/index.ts";
 import { QuotaAlarm } from "../maintenance/quota-alarm.ts";
 import { Cluster } from "../membership/cluster.ts";
 import type { MemberDeps, MemberDirs } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
+import { removeStaged } from "../repair/staged-files.ts";
 import { MemberRuntime, type RunningMember } from "../runtime/member-runtime.ts";
 import type { RuntimeDeps } from "../runtime/runtime-deps.ts";
 import { KeptBackends } from "../snapshots/kept-backends.ts";
@@ -42,7 +41,8 @@ export async function startMember(
     onSync: (tookMs) => metrics.etcd_snap_db_fsync_duration_seconds.observe(tookMs / 1_000),
   });
   const load: RuntimeDeps["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
-  const { log: found, loaded } = await openData(options, { ...deps, dirs, storeFiles, load });
+  const record = repair?.record ?? new StateRecord({ ...deps, dirs });
+  const { log: found, loaded } = await openData(options, { ...deps, dirs, record, storeFiles, load });
   // No closure may refer to `loaded`: it would keep that state in memory after a snapshot has replaced it.
   const { backend, membership } = loaded;
   const { identity } = found;
@@ -55,7 +55,11 @@ export async function startMember(
     metrics,
   });
   cluster.checkOwnVersion();
-  const recovery = await claimRecovery(options, found.persisted);
+  const { term: lastTerm = 0, index: lastIndex = 0 } =
+    found.persisted.entries.at(-1) ?? found.persisted.snapshot?.metadata ?? {};
+  const recovers =
+    options.recovery !== undefined && (await claimRecovery({ lastTerm, lastIndex }, { ...deps, record }));
+  const recovery = recovers ? options.recovery : undefined;
   const forced = recovery ?? options.forceNewCluster;
   if (forced === undefined && cluster.isRemoved(identity.memberId)) throw removedError(identity.memberId);
   const { consistentIndex } = backend;
@@ -66,19 +70,21 @@ export async function startMember(
     v2State: () => cluster.v2State(),
     members: () => membership.members(),
   });
-  await repair?.journal.finish();
+  await removeAcceptedLosses(disk, record.dir);
+  await removeStaged(disk, dirs);
+  if (record.state.pending !== undefined) await record.update({ pending: undefined });
   const log =
     forced === undefined
       ? reconciled
       : await forceNewCluster(reconciled, {
           storeIndex: consistentIndex.index,
           peerUrls: forced.peerUrls,
-          raisesRevision: recovery !== undefined,
+          raisesRevision: recovers,
           isRemoved: (id) => cluster.isRemoved(id),
           wasMade: (change, learners) => cluster.wasMade(change, learners),
           logger,
         });
-  await recovery?.request.finish();
+  if (recovers) await endRecovery({ ...deps, record });
   // Earlier versions had no v2 store, but their logs and snapshots may contain requests to it.
   if (loaded.v2.index === 0 && consistentIndex.index > 0) {
     const { snapshot, entries } = reconciled.persisted;
@@ -98,24 +104,14 @@ export async function startMember(
     stepKeys,
   });
   metrics.etcd_server_quota_backend_bytes.readFrom(() => state.quota.limitBytes);
-  const marker = new MarkerFile(disk, `${dirname(dirs.snap)}/${markerNames.quotaAlarm}`, emptyMarker);
-  const quotaAlarm = options.autoDisarmQuotaAlarm
-    ? await QuotaAlarm.load({ ownId: identity.memberId, state, marker, logger })
-    : undefined;
+  const ownId = identity.memberId;
+  const quotaAlarm = options.autoDisarmQuotaAlarm ? new QuotaAlarm({ ownId, state, record, logger }) : undefined;
   const [termFile, keptBackends] = [new TermFile(disk, dirs), repair?.kept ?? new KeptBackends({ disk, dirs })];
   await keptBackends.refresh();
   const marked = { ...log, persisted: { ...log.persisted, termMarks: await termFile.read() } };
-  const parts = { cluster, state, load, storeFiles, termFile, keptBackends, quotaAlarm };
+  const parts = { cluster, state, load, record, storeFiles, termFile, keptBackends, quotaAlarm };
   const runtime = new MemberRuntime(options, { ...deps, ...parts, log: marked });
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
   return runtime.start();
-}
-
-async function claimRecovery(
-  { recovery }: MemberOptions,
-  { entries, snapshot }: PersistedState,
-): Promise<MemberOptions["recovery"]> {
-  const { term: lastTerm = 0, index: lastIndex = 0 } = entries.at(-1) ?? snapshot?.metadata ?? {};
-  return (await recovery?.request.claim({ lastTerm, lastIndex })) ? recovery : undefined;
 }

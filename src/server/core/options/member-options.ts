@@ -1,5 +1,5 @@
 import type { ListedMember } from "../../../platform/base/index.ts";
-import type { RequestedRecovery } from "../../../store/datadir/layout/index.ts";
+
 import type { ClusterMember } from "../../../store/membership/index.ts";
 
 /** The options of a member; see the settings of the same names. Sizes are bytes, times milliseconds. */
@@ -14,11 +14,8 @@ export interface MemberOptions {
    * from the configuration in its own log.
    */
   readonly forceNewCluster?: { readonly peerUrls: readonly string[] };
-  /** Like `forceNewCluster`, for one start. */
-  readonly recovery?: {
-    readonly peerUrls: readonly string[];
-    readonly request: Pick<RequestedRecovery, "isClaimed" | "claim" | "finish">;
-  };
+  /** If set, a request of `etcdctl cluster recover` acts like `forceNewCluster` for one start. */
+  readonly recovery?: { readonly peerUrls: readonly string[] };
   readonly advertiseClientUrls: readonly string[];
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;

@@ -1,5 +1,6 @@
 import { RaftError } from "../../../raft/index.ts";
 import { isDamage } from "../../../store/backend/index.ts";
+import type { PeerAddresses } from "../../../store/datadir/state/index.ts";
 import { CorruptPageError } from "../../../store/mvcc/index.ts";
 
 /** Why a member cannot continue with its data. It is plain JSON, as one process passes it to the next. */
@@ -18,11 +19,6 @@ export interface DataFault {
   readonly isHidden?: boolean;
   /** The other members. Empty if this one has not loaded them. */
   readonly peers: readonly PeerAddresses[];
-}
-
-interface PeerAddresses {
-  readonly peerUrls: readonly string[];
-  readonly clientUrls?: readonly string[];
 }
 
 /** Copies only the members' URLs. The IDs are bigints, which JSON cannot represent. */

@@ -75,6 +75,7 @@ export class DataGuard {
     const state = this.#state;
     if (state.kind === "new") return;
     this.#scrubber.tick();
+    this.#forgetRebuild();
     this.#deps.repair.kept.poll(this.#deps.repair.deps.clock.monotonicMs());
     if (state.kind !== "waiting") return;
     // New damage does not wait for the next comparison.
@@ -99,6 +100,17 @@ export class DataGuard {
     return new RepairNeededError({ kind, cause, peers: listAddresses(this.#others), isFatal: true, isHidden });
   }
 
+  /** An applied entry stays in the log, so the doubt about a rebuilt WAL has ended for good. */
+  #forgetRebuild(): void {
+    const { record, deps } = this.#deps.repair;
+    const { rebuilt } = record.state;
+    if (rebuilt === undefined || this.#isStopped || this.#deps.state.backend.consistentIndex.term < rebuilt.term)
+      return;
+    record.update({ rebuilt: undefined }).catch((error: unknown) => {
+      deps.logger.warn("failed to record that the WAL is complete", { error: String(error) });
+    });
+  }
+
   get #isStopped(): boolean {
     return this.#state.kind === "stopped";
   }
@@ -106,7 +118,7 @@ export class DataGuard {
   get #isSettled(): boolean {
     const { repair, state } = this.#deps;
     const damage = this.#scrubber.logDamage ?? state.backend.damage;
-    return damage === undefined && repair.isIntact && this.#differences === 0 && !repair.journal.ownsAlarm;
+    return damage === undefined && repair.isIntact && this.#differences === 0 && !repair.record.ownsAlarm("CORRUPT");
   }
 
   get #others(): Facts["others"] {
@@ -240,7 +252,7 @@ export class DataGuard {
     const { memberId } = this.#surveyor;
     const isRaised = state.alarms.list(AlarmType.CORRUPT).some((alarm) => alarm.memberId === memberId);
     if (isRaised || cluster.isLearner(memberId)) return;
-    await repair.journal.saveHistory({ ownsAlarm: true });
+    await repair.record.setOwnAlarm("CORRUPT", true);
     await this.#requestAlarm(AlarmAction.ACTIVATE);
   }
 
@@ -249,10 +261,10 @@ export class DataGuard {
    * corruption checks stays active, as it does in upstream.
    */
   async #disarmAlarm(): Promise<void> {
-    const { journal } = this.#deps.repair;
-    if (!journal.ownsAlarm) return;
+    const { record } = this.#deps.repair;
+    if (!record.ownsAlarm("CORRUPT")) return;
     await this.#requestAlarm(AlarmAction.DEACTIVATE);
-    await journal.saveHistory({ ownsAlarm: false });
+    await record.setOwnAlarm("CORRUPT", false);
   }
 
   #requestAlarm(action: etcdserverpb.AlarmAction): Promise<unknown> {

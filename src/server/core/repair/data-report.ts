@@ -50,13 +50,12 @@ export async function reportData(query: DataQuery, deps: DataReportDeps): Promis
 export function reportPosition(
   deps: Pick<DataReportDeps, "identity" | "raft" | "cluster" | "state"> & { readonly repair?: Repair },
 ): DataPosition {
-  const { identity, raft, cluster, state } = deps;
+  const { identity, raft, cluster, state, repair } = deps;
   const locate = (index: number): DataPosition["last"] => ({ index, term: raft.termOf(index) ?? 0 });
   const { consistentIndex, damage } = state.backend;
   const last = locate(raft.lastIndex);
   const firstUnapplied = Math.max(raft.appliedIndex + 1, raft.firstIndex);
   const unapplied = raft.entries(firstUnapplied, last.index + 1, Number.POSITIVE_INFINITY);
-  const journal = deps.repair?.journal;
   return {
     memberId: formatHexId(identity.memberId),
     clusterId: formatHexId(identity.clusterId),
@@ -65,10 +64,10 @@ export function reportPosition(
     term: raft.term,
     last,
     commit: consistentIndex.index > raft.committedIndex ? consistentIndex : locate(raft.committedIndex),
-    hasAllEntries: journal?.mayLackEntries(last.term) !== true,
+    hasAllEntries: last.term >= (repair?.record.state.rebuilt?.term ?? 0),
     hasBackend: damage === undefined,
     store: damage === undefined ? { index: consistentIndex.index, bytes: state.store.sizeBytes } : undefined,
-    acceptedIndexes: journal?.acceptedIndexes ?? [],
+    acceptedIndexes: repair?.acceptedIndexes ?? [],
     canRaise: true,
   };
 }

@@ -12,8 +12,9 @@ const alone: ClusterFacts = { peers: [], voters: 1, clusterId: undefined, isMixe
 
 export function decide(facts: Facts): Decision {
   const { log, backend, forcedBy, isRunning } = facts;
-  if (backend.kind === "newer")
-    return refuse({ kind: "text", text: "install the release that wrote it, or a later one" });
+  if (log.kind === "unknown") return refuse({ kind: "replace-or-salvage" });
+  if (log.kind === "conflict") return { kind: "wait", obstacle: conflict };
+  if (backend.kind === "newer") return refuse({ kind: "upgrade" });
   if (log.kind === "misplaced") return refuse({ kind: "text", text: log.remedy });
   if (log.kind === "intact" && backend.kind === "intact") return { kind: "start" };
   const isForced = forcedBy !== undefined;
@@ -22,10 +23,8 @@ export function decide(facts: Facts): Decision {
     return refuse(isForced ? { kind: "salvage", at: undefined } : { kind: "replace-or-salvage" });
   const cluster = isAlone ? alone : facts.cluster;
   if (cluster === undefined) return { kind: "survey" };
-  if (cluster.quorum?.isRemoved) {
-    const text = "remove its data directory, and add it as a new member";
-    return refuse({ kind: "text", text }, "the member has been permanently removed from its cluster");
-  }
+  if (cluster.quorum?.isRemoved)
+    return refuse({ kind: "rejoin" }, "the member has been permanently removed from its cluster");
   const plan = planRepair(facts, cluster);
   if (isRunning) return decideWhileRunning(plan, { ...facts, cluster });
   if (plan.kind === "repair") {
@@ -48,6 +47,9 @@ export function isBeyondRepair({ peers, voters, quorum, isMixed }: ClusterFacts 
 }
 
 const failingDisk = createObstacle("the disk is probably failing", { kind: "allow-repairs" });
+const conflict = createObstacle("the other members were probably reverted to older copies, such as disk snapshots", {
+  kind: "choose-history",
+});
 
 function refuse(remedy: Remedy, reason = ""): Decision {
   return { kind: "refuse", obstacle: createObstacle(reason, remedy) };
@@ -96,10 +98,8 @@ function planBackend(facts: Facts, need: BackendNeed): BackendStep | Obstacle {
     const bytes = Math.min(...untried.map((one) => one.bytes));
     return createObstacle(`its repair needs ${humanBytes(bytes)} of free disk space`, { kind: "free-space", bytes });
   }
-  if (steps.length > 0) {
-    const text = "check its disk space and its connection to the other members, and run: systemctl restart etcd";
-    return createObstacle(`its repair has failed (${failures.fetch ?? failures.local})`, { kind: "text", text });
-  }
+  if (steps.length > 0)
+    return createObstacle(`its repair has failed (${failures.fetch ?? failures.local})`, { kind: "retry" });
   const reason =
     quorum?.intact.length || backend.kind === "diverged"
       ? "its repair waits for a majority that agrees"

@@ -4,10 +4,10 @@ import { type DataCondition, humanBytes, markerNames, shellQuote } from "../../.
 import type { MemberDirs } from "../options/member-deps.ts";
 import type { DataFault } from "./data-fault.ts";
 import type { LocalFacts, Obstacle, Remedy } from "./facts.ts";
-import { consentPath, historyPath } from "./repair-journal.ts";
 import { formatNames } from "./survey.ts";
 
-export type DataStatus = Omit<DataCondition, "repairs">;
+/** `action` is what `remedy` describes, unless that is only advice. */
+export type DataStatus = Omit<DataCondition, "repairs"> & { readonly action?: Remedy };
 
 export const restoreRemedy = "restore a backup: etcdctl restore --latest";
 
@@ -30,24 +30,28 @@ export function describeObstacle(
   const isCuttable = log.kind === "damaged" && log.opens && remedy.kind === "accept-loss";
   const note = isCuttable ? "; with ETCD_AUTO_REPAIR=false, a member always cuts off a damaged end of its WAL" : "";
   const text = formatRemedy(remedy, context) + note;
-  if (remedy.kind === "allow-repairs") return { state: "failing-disk", detail: `${reason}: ${cause}`, remedy: text };
-  const waiting = remedy.kind === "enable-repair" ? "diverged" : "repairing";
+  const advice = { remedy: text, action: remedy };
+  if (remedy.kind === "allow-repairs") return { state: "failing-disk", detail: `${reason}: ${cause}`, ...advice };
+  const waiting = remedy.kind === "enable-repair" || remedy.kind === "choose-history" ? "diverged" : "repairing";
   return {
     state: kind === "wait" ? waiting : "damaged",
     detail: [cause, reason].filter(Boolean).join("; "),
-    remedy: text,
+    ...advice,
   };
-}
-
-export function conflictPath(dirs: MemberDirs): string {
-  return `${dirname(dirs.snap)}/${markerNames.conflict}`;
 }
 
 export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
   const { name, dirs } = context;
+  const quote = (marker: string): string => shellQuote(`${dirname(dirs.snap)}/${marker}`);
   switch (remedy.kind) {
     case "text":
       return remedy.text;
+    case "upgrade":
+      return "install the release that wrote it, or a later one";
+    case "rejoin":
+      return "remove its data directory, and add it as a new member";
+    case "retry":
+      return "check its disk space and its connection to the other members, and run: systemctl restart etcd";
     case "restart":
       return "rebuild its backend: systemctl restart etcd";
     case "replace":
@@ -58,12 +62,12 @@ export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
         `then, to keep the majority's history, run there: ${formatReplaceCommand(context)}`,
         `or, to keep this member's and drop what the others have written since, run there: etcdctl restore newer.db`,
         `and on each other member: etcdctl restore --like ${name}`,
-        `or, if the others are lost for good, run there: rm ${shellQuote(conflictPath(dirs))} && systemctl restart etcd && etcdctl cluster recover`,
+        `or, if the others are lost for good, run there: rm ${quote(markerNames.conflict)} && systemctl restart etcd && etcdctl cluster recover`,
       ].join("; ");
     case "replace-or-salvage":
       return `if other members have a quorum, ${formatRemedy({ kind: "replace" }, context)}; otherwise ${formatRemedy({ kind: "salvage", at: undefined }, context)}`;
     case "allow-repairs":
-      return `change the disk and ${formatRemedy({ kind: "replace" }, context)}; or allow further repairs: rm ${shellQuote(historyPath(dirs))} && systemctl restart etcd`;
+      return `change the disk and ${formatRemedy({ kind: "replace" }, context)}; or allow further repairs: rm ${quote(markerNames.repairs)} && systemctl restart etcd`;
     case "enable-repair":
       return "set ETCD_AUTO_REPAIR=true, and run: systemctl restart etcd";
     case "doctor":
@@ -73,7 +77,7 @@ export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
     case "start":
       return `start ${formatNames(remedy.members)}; if that is impossible, ${formatRemedy(remedy.otherwise, context)}`;
     case "accept-loss":
-      return `${formatUpgrade(remedy)}continue without any writes after log index ${remedy.index} that cannot be read: on ${name}, run: touch ${shellQuote(consentPath(dirs, remedy.index))}`;
+      return `${formatUpgrade(remedy)}continue without any writes after log index ${remedy.index} that cannot be read: on ${name}, run: touch ${quote(markerNames.acceptLoss + remedy.index)}`;
     case "recover":
       return `continue without the other members and any writes after log index ${remedy.index}: on ${formatNames([remedy.at])}, run: etcdctl cluster recover`;
     case "salvage":

@@ -8,6 +8,8 @@ export type LogState =
   | { readonly kind: "intact" }
   /** It is missing, or there are two. That is an error in the set-up, which no repair may hide. */
   | { readonly kind: "misplaced"; readonly cause: string; readonly remedy: string }
+  /** It conflicts with the leader's, or the record that would say what is wrong with it is damaged. */
+  | { readonly kind: "conflict" | "unknown"; readonly cause: string }
   | {
       readonly kind: "damaged";
       readonly cause: string;
@@ -42,7 +44,7 @@ export interface LocalFacts {
   /** The other members, as far as this one knows. */
   readonly others: readonly ClusterMember[];
   readonly backendBytes: number;
-  /** This includes the files that the previous repair has kept. */
+  /** This includes the files that earlier repairs have kept or left. */
   readonly freeBytes: number;
 }
 
@@ -121,7 +123,7 @@ export type LogStep =
 export type Remedy =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "restart" | "replace" | "replace-or-salvage" | "allow-repairs" | "enable-repair" | "doctor" }
-  | { readonly kind: "choose-history" }
+  | { readonly kind: "choose-history" | "upgrade" | "rejoin" | "retry" }
   | { readonly kind: "free-space"; readonly bytes: number }
   | { readonly kind: "start"; readonly members: readonly ClusterMember[]; readonly otherwise: Remedy }
   /** While there are `outdated` members, the revision is not raised. */

@@ -8,6 +8,7 @@ import {
   listAsidePaths,
   type MigrationProgress,
 } from "../../../store/backend/index.ts";
+import type { PeerAddresses, StateRecord } from "../../../store/datadir/state/index.ts";
 import { type ClusterMember, decodeMember, decodeV2State } from "../../../store/membership/index.ts";
 import { type ReadableLog, salvageMetadata } from "../../../store/wal/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
@@ -25,12 +26,13 @@ import {
   findMisplacement,
   readLogAfter,
 } from "./inspect-log.ts";
-import type { RepairJournal } from "./repair-journal.ts";
 import { uncachedDisk } from "./scrubber.ts";
+import { listStaged } from "./staged-files.ts";
 
 interface InspectionDeps extends DataPlace {
   readonly name: string;
-  readonly journal: RepairJournal;
+  readonly record: Pick<StateRecord, "state" | "damage">;
+  readonly acceptedIndexes: readonly number[];
   /** What has gone wrong with this data since the process was started. */
   readonly fault: DataFault | undefined;
   /** If set, the member continues alone, so it does not matter how its data compares with that of the others. */
@@ -60,8 +62,12 @@ const unneeded = {
 };
 
 export async function inspectData(deps: InspectionDeps): Promise<Inspection> {
-  const { disk, dirs, journal, fault } = deps;
-  const { pending } = journal;
+  const { disk, dirs, record, fault } = deps;
+  const { pending } = record.state;
+  const unread = { ...unneeded, found: { kind: "none" }, backend: { kind: "intact", index: 0 } } as const;
+  if (record.damage !== undefined) return { ...unread, log: { kind: "unknown", cause: record.damage } };
+  if (pending?.kind === "conflict" && deps.forcedBy === undefined)
+    return { ...unread, log: pending, others: pending.peers.map(toMember) };
   const found = await findLog(deps);
   const inspect = (isThorough: boolean): Promise<InspectedBackend> =>
     inspectBackend(disk, {
@@ -72,7 +78,7 @@ export async function inspectData(deps: InspectionDeps): Promise<Inspection> {
       ...(found.kind === "usable" && { preparedIndex: found.begin }),
     });
   let stored = await inspect(fault !== undefined);
-  const isLogLost = pending?.isLogLost === true && !(deps.forcedBy !== undefined && found.kind === "usable");
+  const isLogLost = pending?.kind === "log" && !(deps.forcedBy !== undefined && found.kind === "usable");
   // During a repair, the backend may be a copy that is ahead of the WAL.
   const syncedIndex = stored.kind === "usable" && pending === undefined ? stored.position.index : 0;
   const cause = isLogLost ? pending.cause : describeLogDamage(found, syncedIndex);
@@ -80,8 +86,9 @@ export async function inspectData(deps: InspectionDeps): Promise<Inspection> {
   if (cause !== undefined && fault === undefined) stored = await inspect(true);
   const backend = await judgeBackend(stored, { ...deps, found });
   const hasBackend = stored.kind === "usable" ? stored.position.index > 0 : stored.kind !== "empty";
-  const misplaced =
-    pending?.identity === undefined ? await findMisplacement(found, { ...deps, hasBackend }) : undefined;
+  // An interrupted repair of an earlier release may have moved the WAL itself.
+  const mayBeMoved = pending?.kind === "log" && (pending.identity ?? pending.backend) !== undefined;
+  const misplaced = mayBeMoved ? undefined : await findMisplacement(found, { ...deps, hasBackend });
   if (misplaced !== undefined || backend.kind === "newer" || (cause === undefined && backend.kind === "intact")) {
     return { ...unneeded, found, backend, log: misplaced ?? { kind: "intact" } };
   }
@@ -93,12 +100,13 @@ async function judgeBackend(
   deps: InspectionDeps & { readonly found: FoundLog },
 ): Promise<BackendState> {
   const { disk, clock, dirs, fault, found } = deps;
-  const pending = deps.forcedBy === undefined ? deps.journal.pending : undefined;
+  const pending = deps.forcedBy === undefined ? deps.record.state.pending : undefined;
+  const distrusted = pending !== undefined && "backend" in pending ? pending : undefined;
   if (stored.kind === "newer")
     return { kind: "newer", cause: `the backend at ${dirs.store} has the newer data format ${stored.format}` };
-  if (pending?.isDiverged) return { kind: "diverged", cause: pending.cause, opens: false };
+  if (distrusted?.backend === "diverged") return { kind: "diverged", cause: distrusted.cause, opens: false };
   if (stored.kind === "unusable") return { kind: "damaged", cause: stored.cause, opens: false };
-  const verdict = pending?.discardsBackend ? pending : fault?.isHidden ? fault : undefined;
+  const verdict = distrusted?.backend === "damaged" ? distrusted : fault?.isHidden ? fault : undefined;
   if (verdict !== undefined) return { kind: "damaged", cause: verdict.cause, opens: false };
   const { index } = stored.kind === "usable" ? stored.position : beginning;
   // Without its WAL, nothing shows that an empty backend belongs to a member that had no data.
@@ -125,7 +133,7 @@ interface Damage extends InspectionDeps {
 }
 
 async function inspectDamage(damage: Damage): Promise<Inspection> {
-  const { journal, found, stored, backend, cause, isLogLost } = damage;
+  const { record, found, stored, backend, cause, isLogLost } = damage;
   const usable = found.kind === "usable" ? found : undefined;
   const inBackend = stored.kind === "usable" ? stored.position : beginning;
   const { index, term } =
@@ -157,9 +165,9 @@ async function inspectDamage(damage: Damage): Promise<Inspection> {
     term: Math.max(readable.hardState.term, last.term),
     last,
     commit: locate(readable.hardState.commit),
-    hasAllEntries: (loss === "none" || loss === "vote") && !journal.mayLackEntries(last.term),
+    hasAllEntries: (loss === "none" || loss === "vote") && last.term >= (record.state.rebuilt?.term ?? 0),
     hasBackend: backend.kind === "intact" || (replayable !== undefined && replayable.fromIndex <= replaysFrom),
-    acceptedIndexes: journal.acceptedIndexes,
+    acceptedIndexes: damage.acceptedIndexes,
     canRaise: true,
   };
   const own = members.find(({ id, name }) =>
@@ -182,7 +190,7 @@ async function inspectDamage(damage: Damage): Promise<Inspection> {
 
 /** Damage can hide members, so the remains of a list never show that a member is alone. */
 function findMembers(
-  { found, stored, expected, journal, fault }: Damage,
+  { found, stored, expected, record, fault }: Damage,
   { entries, hardState: { commit }, isInBackend }: ReadableLog & { readonly isInBackend: boolean },
 ): ReturnType<typeof applyChanges> | undefined {
   const inBackend = listStoredMembers(stored);
@@ -190,15 +198,13 @@ function findMembers(
   const snapshot = found.kind === "usable" ? found.snapshot : undefined;
   const inLog = applyChanges(snapshot === undefined ? [] : decodeV2State(snapshot.data).members, { entries, commit });
   if (found.kind === "usable" && commit > 0) return inLog;
-  const noted = (journal.pending?.peers ?? fault?.peers ?? []).map((urls) => ({
-    id: 0n,
-    name: urls.peerUrls.join(),
-    clientUrls: [],
-    isLearner: false,
-    ...urls,
-  }));
+  const noted = (record.state.pending?.peers ?? fault?.peers ?? []).map(toMember);
   const members = [inBackend, inLog.members, expected].find(({ length }) => length > 1) ?? noted;
   return members.length === 0 ? undefined : { members, isChanging: false };
+}
+
+function toMember(urls: PeerAddresses): ClusterMember {
+  return { id: 0n, name: urls.peerUrls.join(), clientUrls: [], isLearner: false, ...urls };
 }
 
 function listStoredMembers({ members }: InspectedBackend): ClusterMember[] {
@@ -210,12 +216,12 @@ async function findIds({
   disk,
   clock,
   dirs,
-  journal,
+  record: { state },
   found,
   stored,
   name,
 }: Damage): Promise<Pick<DataPosition, "memberId" | "clusterId"> | undefined> {
-  if (found.kind === "none") return journal.pending?.identity;
+  if (found.kind === "none") return state.pending?.kind === "log" ? state.pending.identity : undefined;
   const metadata = found.kind === "usable" ? found.wal.metadata : await salvageMetadata(disk, { dir: dirs.wal, clock });
   if (metadata !== undefined) {
     const { nodeId, clusterId } = etcdserverpb.Metadata.decode(metadata);
@@ -228,6 +234,6 @@ async function findIds({
 /** See `LocalFacts.freeBytes`. */
 export async function findRepairSpace({ disk, dirs }: DataPlace): Promise<number> {
   let bytes = await disk.freeBytes((await disk.exists(dirs.store)) ? dirs.store : dirname(dirs.store));
-  for (const path of listAsidePaths(dirs.store)) bytes += await measureTree(disk, path);
+  for (const path of [...listAsidePaths(dirs.store), ...listStaged(dirs)]) bytes += await measureTree(disk, path);
   return bytes;
 }

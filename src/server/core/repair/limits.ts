@@ -1,11 +1,6 @@
 /** A machine that needs more repairs than this within the window is assumed to have a failing disk. */
 export const repairsMaxDefault = 3;
 export const repairWindowMs = 7 * 24 * 3_600_000;
-/**
- * The number of repairs kept in the history. There may be more than `repairsMaxDefault`, because a running member
- * renews a damaged WAL regardless of that limit.
- */
-export const repairsKeptMax = 20;
 
 /** Bytes that a member reads for scrubbing, and that it hashes on average, in one `--data-check-interval`. */
 export const scrubBytesPerInterval = 512 << 20;

@@ -1,11 +1,12 @@
-import { findConflict } from "./conflict.ts";
+import { dirname } from "node:path";
+import { findExchange, listAcceptedLosses, StateRecord } from "../../../store/datadir/state/index.ts";
 import { decide } from "./decide.ts";
 import { describeFaults, describeObstacle } from "./describe-decision.ts";
 import type { Facts } from "./facts.ts";
 import { inspectData } from "./inspect-data.ts";
 import { type DataPlace, findMisplacement, hasFiles } from "./inspect-log.ts";
 import { repairsMaxDefault } from "./limits.ts";
-import { RepairJournal } from "./repair-journal.ts";
+import { listRecentRepairs } from "./repair.ts";
 
 type Preview =
   | { readonly kind: "start" }
@@ -17,14 +18,17 @@ export async function previewStart(
   deps: DataPlace &
     Pick<Facts, "isAutomatic" | "forcedBy"> & { readonly name: string; readonly expected: Facts["others"] },
 ): Promise<Preview> {
-  const conflict = deps.forcedBy === undefined ? await findConflict(deps) : undefined;
-  if (conflict !== undefined) return { kind: "wait", ...conflict };
-  const journal = new RepairJournal(deps);
-  await journal.load();
-  if (journal.pending?.install !== undefined)
-    return { kind: "repair", detail: journal.pending.cause, needsOthers: false };
-  const found = { ...deps, ...(await inspectData({ ...deps, journal, fault: undefined })) };
-  const isDiskFailing = journal.recent.length >= repairsMaxDefault;
+  const { disk, dirs, clock } = deps;
+  const record = new StateRecord(deps);
+  const unfinished =
+    (await findExchange({ disk, dataDir: dirname(record.dir), walDir: dirs.wal })) ?? (await record.read());
+  if (unfinished !== undefined)
+    return unfinished.cause === undefined
+      ? { kind: "start" }
+      : { kind: "repair", detail: unfinished.cause, needsOthers: false };
+  const acceptedIndexes = await listAcceptedLosses(disk, record.dir);
+  const found = { ...deps, ...(await inspectData({ ...deps, record, acceptedIndexes, fault: undefined })) };
+  const isDiskFailing = listRecentRepairs(record.state, clock).length >= repairsMaxDefault;
   const decision = decide({ ...found, isDiskFailing, isRunning: false, failures: {}, cluster: undefined });
   if ("obstacle" in decision) return { kind: decision.kind, ...describeObstacle(decision, found) };
   const detail = describeFaults(found);

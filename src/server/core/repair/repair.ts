@@ -2,14 +2,14 @@
 // starts again. See docs/internals/decisions/0041-self-repair.md.
 import type { Clock, DataCondition, Disk, Logger } from "../../../platform/base/index.ts";
 import type { Backend, MigrationProgress } from "../../../store/backend/index.ts";
+import { type MemberState, StateRecord } from "../../../store/datadir/state/index.ts";
 import type { DataPosition } from "../../peer/index.ts";
 import type { MemberDirs } from "../options/member-deps.ts";
 import { KeptBackends } from "../snapshots/kept-backends.ts";
 import type { DataFault } from "./data-fault.ts";
 import { type DataStatus, formatRemedy } from "./describe-decision.ts";
-import type { Facts } from "./facts.ts";
-import { repairsMaxDefault } from "./limits.ts";
-import { RepairJournal } from "./repair-journal.ts";
+import type { Facts, Remedy } from "./facts.ts";
+import { repairsMaxDefault, repairWindowMs } from "./limits.ts";
 import type { RepairSources } from "./survey.ts";
 
 interface RepairDeps {
@@ -38,20 +38,23 @@ interface RepairDeps {
 
 export const intact: DataStatus = { state: "intact", detail: "", remedy: "" };
 
-/** What a member's start and its later checks share: the journal, and the condition of the data. */
+/** What a member's start and its later checks share: its record, and the condition of the data. */
 export class Repair {
   readonly deps: RepairDeps;
-  readonly journal: RepairJournal;
+  readonly record: StateRecord;
   readonly kept: KeptBackends;
   /** What the member reports to the others while its start waits. */
   position: DataPosition | undefined;
   /** Why the start could not replay the WAL. The running member does not restart to try that again. */
   replayFailure: string | undefined;
+  /** The losses that the operator has accepted for this start. Members that still wait ask for them afterwards. */
+  acceptedIndexes: readonly number[] = [];
   #status = intact;
+  #action: Remedy | undefined;
 
   constructor(deps: RepairDeps) {
     this.deps = deps;
-    this.journal = new RepairJournal(deps);
+    this.record = new StateRecord(deps);
     this.kept = new KeptBackends(deps);
   }
 
@@ -61,11 +64,20 @@ export class Repair {
   }
 
   get #integrity(): DataCondition {
-    const repairs = this.journal.recent;
+    const repairs = this.#recent;
     if (this.#status.state !== "intact" || repairs.length <= this.#repairsMax) return { ...this.#status, repairs };
     const detail = `the disk is probably failing, as it needed ${repairs.length} repairs in 7 days: ${repairs.at(-1)!.cause}`;
     const remedy = formatRemedy({ kind: "allow-repairs" }, { ...this.deps, others: [] });
     return { state: "failing-disk", detail, remedy, repairs };
+  }
+
+  /** The remedy of the condition. */
+  get action(): Remedy | undefined {
+    return this.#action;
+  }
+
+  get #recent(): MemberState["repairs"] {
+    return listRecentRepairs(this.record.state, this.deps.clock);
   }
 
   get isIntact(): boolean {
@@ -74,7 +86,7 @@ export class Repair {
 
   /** Whether repairs are allowed. */
   get policy(): Pick<Facts, "isAutomatic" | "isDiskFailing"> {
-    return { isAutomatic: this.deps.isAutomatic, isDiskFailing: this.journal.recent.length >= this.#repairsMax };
+    return { isAutomatic: this.deps.isAutomatic, isDiskFailing: this.#recent.length >= this.#repairsMax };
   }
 
   get #repairsMax(): number {
@@ -82,9 +94,9 @@ export class Repair {
   }
 
   /** Sets the condition, and logs it if it has changed. */
-  report(status: DataStatus): void {
+  report({ action, ...status }: DataStatus): void {
     const before = this.#status;
-    this.#status = status;
+    [this.#status, this.#action] = [status, action];
     if (before.state === status.state && before.detail === status.detail && before.remedy === status.remedy) return;
     const { logger } = this.deps;
     if (status.state === "intact") logger.info("the member's data is intact");
@@ -99,6 +111,11 @@ export class Repair {
 
   async count(cause: string): Promise<void> {
     this.deps.logger.warn("repaired the member's data", { cause });
-    await this.journal.addRepair(cause);
+    await this.record.addRepair(cause);
   }
+}
+
+/** This excludes repairs that a wrong clock dated far in the future. */
+export function listRecentRepairs({ repairs }: MemberState, clock: Clock): MemberState["repairs"] {
+  return repairs.filter(({ atMs }) => Math.abs(clock.wallMs() - atMs) < repairWindowMs);
 }

@@ -97,7 +97,7 @@ export class MemberRuntime {
     state.backend.onDiskFull((error) => this.#disk.full("store", error));
     this.#removal = new Removal(clock, logger);
     this.#appliedWait = new AppliedWait(clock, log.persisted.applied);
-    this.#raft = createRaft(options, { ...given, lossTerm: given.repair?.journal.lossTerm ?? 0 });
+    this.#raft = createRaft(options, { ...given, lossTerm: given.record.state.rebuilt?.lossTerm ?? 0 });
     this.#loop = new RaftLoop({ raft: this.#raft, wal: log.wal, clock, logger });
     this.#barrier = this.#createBarrier();
     this.#peers = this.#createPeers();
@@ -415,6 +415,10 @@ export class MemberRuntime {
     const deps = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
     const publisher = new Publisher(deps, { name, clientUrls });
     const ready = this.#dispatcher.replayed.then(() => publisher.publish());
+    ready.then(
+      () => this.#deps.quotaAlarm?.start(),
+      () => undefined,
+    );
     void this.#dispatcher.replayed.then(() => this.#guard?.start());
     const { due: removed } = this.#removal;
     return { member: this.#member, ready, removed, repairDue: this.#guard?.repairDue, stop: () => this.#stop() };
@@ -445,7 +449,7 @@ export class MemberRuntime {
     await applied;
     await this.#snapshots.stopReceiving();
     this.#maintenance.stopCommits();
-    await this.#deps.quotaAlarm?.flush();
+    await this.#deps.record.flush();
     await closeState(this.#deps.state, { disk: this.#disk, snapshots: this.#snapshots });
     await this.#deps.log.wal.close();
   }

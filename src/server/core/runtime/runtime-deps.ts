@@ -1,6 +1,7 @@
 import type { Clock, Logger, Random } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
+import type { StateRecord } from "../../../store/datadir/state/index.ts";
 import type { Sha1 } from "../../../store/membership/index.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
@@ -29,6 +30,7 @@ export interface RuntimeDeps {
   /** Loads the state from a backend. */
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly storeFiles: StoreFiles;
+  readonly record: StateRecord;
   readonly termFile: TermFile;
   readonly keptBackends: KeptBackends;
   /** Without it, the data is neither checked nor repaired. */

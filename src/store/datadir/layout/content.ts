@@ -3,15 +3,17 @@ import { join } from "node:path";
 import { errorMessage } from "../../../platform/base/index.ts";
 import { makeDurableDirectory, pathExists, rejectUntrustedLinks } from "../../../platform/host/index.ts";
 import { isOccupied, listPinned } from "./disks.ts";
+import { isReplacementUnfinished } from "./exchange-journal.ts";
+import { dataDirLockName } from "./lock.ts";
 import { dataNames } from "./owned-directory.ts";
-import { isReplacementUnfinished } from "./replace-member.ts";
+import { memberPaths } from "./paths.ts";
 
 /** Only the owner may access a data directory. */
 export const dataDirMode = 0o700;
 /** The top-level names that etcd or the file system creates. */
 const knownNames: ReadonlySet<string> = new Set(["member", "proxy", "fixtures", "lost+found"]);
 /** Files created by importing the data of upstream etcd or by a restore, including the kept originals. */
-const importName = /^(imported(\.partial)?|REPLACING|(member|proxy)\.(official|before|removed)-.*)$/;
+const importName = /^(imported(\.partial)?|REPLACING(\.copy)?|(member|proxy)\.(official|before|removed)-.*)$/;
 /** The directory in which an import builds the new member. */
 export const importedName = "imported";
 /** The maximum number of unknown entries that a report lists. */
@@ -34,24 +36,15 @@ export interface DataDirReport {
   readonly notice: string | undefined;
 }
 
-async function detectContent(dataDir: string, applianceStore: string): Promise<DataDirReport["holds"]> {
+async function detectContent(dataDir: string): Promise<DataDirReport["holds"]> {
   if (await isReplacementUnfinished(dataDir)) return "member";
   // This throws for a link to a missing disk, which must not be mistaken for the empty directory of a new member.
   await listPinned(dataDir);
   if (await isOccupied(join(dataDir, "member"))) {
-    if (await isOccupied(join(dataDir, applianceStore))) return "member";
-    return (await pathExists(join(dataDir, "member", "snap", "db"))) ? "upstream" : "member";
+    if (await isOccupied(memberPaths(dataDir).store)) return "member";
+    return (await pathExists(memberPaths(dataDir).upstreamStore)) ? "upstream" : "member";
   }
   return (await pathExists(join(dataDir, "proxy"))) ? "proxy" : "empty";
-}
-
-export interface DataDirOptions {
-  /** The setting that named the directory, for messages. Default "--data-dir". */
-  readonly setting?: string;
-  /** Name of the lock file, which does not count as a foreign entry. */
-  readonly lockName: string;
-  /** Path of the live store inside the directory: it identifies members of the appliance. */
-  readonly applianceStore: string;
 }
 
 /**
@@ -59,11 +52,11 @@ export interface DataDirOptions {
  * existing one are reported, not changed: they may be intended.
  * @throws {Error} If it cannot be created or read; one line that names setting and path.
  */
-export function prepareDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
-  return withDataDirError(dataDir, options, async () => {
+export function prepareDataDir(dataDir: string): Promise<DataDirReport> {
+  return withDataDirError(dataDir, async () => {
     // A server that runs as root may be given a directory in which the service's account could have planted links.
     await rejectUntrustedLinks(dataDir, dataNames);
-    const report = await contentReport(dataDir, options);
+    const report = await contentReport(dataDir);
     if (report !== undefined) return report;
     await makeDurableDirectory(dataDir, { mode: dataDirMode });
     // The umask may have removed bits that the owner needs; it never adds any.
@@ -76,8 +69,8 @@ export function prepareDataDir(dataDir: string, options: DataDirOptions): Promis
  * Returns what `prepareDataDir` would find; creates and changes nothing.
  * @throws {Error} If it cannot be read; one line that names setting and path.
  */
-export function inspectDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
-  return withDataDirError(dataDir, options, async () => (await contentReport(dataDir, options)) ?? missing);
+export function inspectDataDir(dataDir: string): Promise<DataDirReport> {
+  return withDataDirError(dataDir, async () => (await contentReport(dataDir)) ?? missing);
 }
 
 const missing: DataDirReport = {
@@ -89,13 +82,13 @@ const missing: DataDirReport = {
 };
 
 /** Returns undefined if the directory does not exist. */
-async function contentReport(dataDir: string, options: DataDirOptions): Promise<DataDirReport | undefined> {
+async function contentReport(dataDir: string): Promise<DataDirReport | undefined> {
   const found = await stat(dataDir).catch(() => undefined);
   if (found === undefined) return undefined;
   const mode = found.mode & 0o777;
   const names = await readdir(dataDir);
-  const foreign = names.filter((name) => !(knownNames.has(name) || importName.test(name) || name === options.lockName));
-  const holds = await detectContent(dataDir, options.applianceStore);
+  const foreign = names.filter((name) => !(knownNames.has(name) || importName.test(name) || name === dataDirLockName));
+  const holds = await detectContent(dataDir);
   return {
     existed: true,
     looseMode: (mode & 0o077) === 0 ? undefined : mode.toString(8),
@@ -123,16 +116,12 @@ function formatNotice(
   return `${dataDir} has no member, but ${aside.at(-1)}: a restore was interrupted. Run etcdctl restore again, or rename that directory to member`;
 }
 
-async function withDataDirError(
-  dataDir: string,
-  { setting = "--data-dir" }: DataDirOptions,
-  inspect: () => Promise<DataDirReport>,
-): Promise<DataDirReport> {
+async function withDataDirError(dataDir: string, inspect: () => Promise<DataDirReport>): Promise<DataDirReport> {
   try {
     return await inspect();
   } catch (error) {
     throw new Error(
-      `Cannot use data directory ${dataDir} (${setting}): ${errorMessage(error)}; expected a directory owned by the user that runs etcd`,
+      `Cannot use data directory ${dataDir} (--data-dir): ${errorMessage(error)}; expected a directory owned by the user that runs etcd`,
     );
   }
 }

@@ -1,12 +1,14 @@
 export * from "./content.ts";
 export { findStoreDisk, isOccupied, isPinned, isReservedName, listPinned } from "./disks.ts";
-export { hostMarker } from "./host-marker.ts";
+export * from "./exchange-journal.ts";
+export { findLayout } from "./find-layout.ts";
+export { hostMarker, hostMarkerDisk } from "./host-marker.ts";
 export * from "./lock.ts";
-export { MemberLayout, type MemberLocation, separateWalDir } from "./member-layout.ts";
+export { type DiskLocation, MemberLayout, type MemberLocation, separateWalDir } from "./member-layout.ts";
 export * from "./moved-peers.ts";
 export * from "./owned-directory.ts";
 export * from "./paths.ts";
 export * from "./peers-file.ts";
+export { RecordFile } from "./record-file.ts";
 export * from "./recovery-marker.ts";
 export { checkRemains, isOwnFile, removeRemains } from "./remains.ts";
-export * from "./replace-member.ts";

@@ -2,16 +2,26 @@
 //
 //   member.<label>         if `member` is an ordinary directory that can be renamed as a whole
 //   <directory>/<label>    otherwise, in `member` and each pinned directory in it; and always in `--wal-dir`
-import { cp, readdir, rename, rm, rmdir } from "node:fs/promises";
-import { basename, join, resolve } from "node:path";
-import { makeDurableDirectory, pathExists, syncDirectory, syncTree } from "../../../platform/host/index.ts";
-import { isPinned, isReservedName, keptName, listPinned } from "./disks.ts";
+import { join, resolve } from "node:path";
+import { type MarkerDisk, removeTree } from "../../../platform/base/index.ts";
+import { makeNamesDurable } from "../../../platform/host/index.ts";
+import { isReservedName, keptName } from "./disks.ts";
 import { memberPaths } from "./paths.ts";
 
 export interface MemberLocation {
   readonly dataDir: string;
   /** `--wal-dir`; empty if the WAL is in the data directory. */
   readonly walDir: string;
+}
+
+/** A disk without links and mount points needs none of the additions. */
+export interface LayoutDisk extends MarkerDisk {
+  isPinned?(path: string): Promise<boolean>;
+  removeTree?(path: string): Promise<void>;
+}
+
+export interface DiskLocation extends MemberLocation {
+  readonly disk: LayoutDisk;
 }
 
 /** The directories that may have to stay in place, inner ones first. */
@@ -28,68 +38,64 @@ export function separateWalDir({ dataDir, walDir }: MemberLocation): string {
 
 /**
  * Knows which of a member's directories must stay in place, and moves labelled versions of the data into and out of
- * them. A move can take several renames, so replace-member.ts keeps a journal to complete it after a crash.
+ * them. A move can take several renames, so exchange.ts keeps a journal to complete it after a crash.
  */
 export class MemberLayout {
   /** The parts whose directories stay in place, so that only their entries are moved. */
   readonly parts: readonly MemberPart[];
+  readonly #disk: LayoutDisk;
   readonly #dataDir: string;
   readonly #member: string;
   readonly #walDir: string;
   readonly #isRenamed: boolean;
 
-  constructor(location: MemberLocation, parts: readonly MemberPart[]) {
+  constructor(location: DiskLocation, parts: readonly MemberPart[]) {
     this.parts = memberParts.filter((part) => parts.includes(part));
+    this.#disk = location.disk;
     this.#dataDir = location.dataDir;
     this.#member = resolve(location.dataDir, "member");
     this.#walDir = separateWalDir(location);
     this.#isRenamed = !parts.includes("member");
   }
 
-  static async find(location: MemberLocation): Promise<MemberLayout> {
-    const parts = (await listPinned(location.dataDir)).map((path) => basename(path) as MemberPart);
-    const walDir = separateWalDir(location);
-    if (parts.length > 0 || isWithin(walDir, resolve(location.dataDir, "member"))) parts.push("member");
-    return new MemberLayout(location, walDir === "" ? parts : [...parts, "wal-dir"]);
-  }
-
   /** The directories that stay in place, outer ones first. */
   get directories(): string[] {
-    return this.parts.map((part) => this.#pathOf(part)).reverse();
+    return this.parts.map((part) => this.pathOf(part)).reverse();
   }
 
   /** Lists the existing directories of a version, starting with the one that corresponds to `member`. */
   async list(label: string): Promise<string[]> {
     const paths = [`${this.#member}.${label}`, ...this.directories.map((path) => join(path, label))];
-    const found = await Promise.all(paths.map(pathExists));
+    const found = await Promise.all(paths.map((path) => this.#disk.exists(path)));
     return paths.filter((_, index) => found[index]);
   }
 
   /** Creates an empty version. */
   async create(label: string): Promise<void> {
-    for (const path of this.directories) await makeDurableDirectory(join(path, label), { mode: 0o700 });
+    for (const path of this.directories) {
+      await this.#disk.makeDirectory(join(path, label));
+      await makeNamesDurable(this.#disk, join(path, label));
+    }
   }
 
-  /** Durably fills an empty version from an ordinary `member` directory, which is consumed. */
-  async fill(label: string, source: string): Promise<void> {
-    for (const part of this.parts) {
-      const from = part === "member" ? source : join(source, part === "wal-dir" ? "wal" : part);
-      if (!(await pathExists(from))) continue;
-      const to = join(this.#pathOf(part), label);
-      for (const name of await readdir(from)) await moveOrCopy(join(from, name), join(to, name));
-      await rm(from, { recursive: true });
+  /** Removes a version, and the directories that were created to keep old data but have stayed empty. */
+  async remove(label: string): Promise<void> {
+    const paths = this.#isRenamed ? await this.list(label) : this.directories.map((path) => join(path, label));
+    for (const path of paths) await (this.#disk.removeTree?.(path) ?? removeTree(this.#disk, path));
+    for (const directory of this.directories) {
+      const names = (await this.#disk.exists(directory)) ? await this.#readNames(directory) : [];
+      for (const path of names.filter((name) => keptName.test(name)).map((name) => join(directory, name))) {
+        if ((await this.#readNames(path).catch(() => undefined))?.length === 0) await this.#disk.remove(path);
+      }
     }
-    if (this.#isRenamed) await rename(source, `${this.#member}.${label}`);
-    for (const path of await this.list(label)) await syncTree(path);
-    await syncDirectory(this.#dataDir);
   }
 
   /** Moves the data in use aside, into the version `label`. It is safe to repeat this after a crash. */
   async moveOut(label: string): Promise<void> {
     await this.#renameMember(this.#member, `${this.#member}.${label}`);
     for (const part of this.parts) {
-      const from = this.#pathOf(part);
-      await moveEntries(await this.#listInUse(part), { from, to: join(from, label) });
+      const from = this.pathOf(part);
+      await this.#moveEntries(await this.#listInUse(part), { from, to: join(from, label) });
     }
   }
 
@@ -97,62 +103,45 @@ export class MemberLayout {
   async moveIn(label: string): Promise<void> {
     for (const to of this.directories) {
       const from = join(to, label);
-      await moveEntries(await readdir(from), { from, to });
+      await this.#moveEntries(await this.#readNames(from), { from, to });
     }
     await this.#renameMember(`${this.#member}.${label}`, this.#member);
   }
 
-  /** Removes the directories that were created to keep old data but have stayed empty. */
-  async prune(): Promise<void> {
-    for (const directory of this.directories) {
-      const names = (await pathExists(directory)) ? await readdir(directory) : [];
-      for (const path of names.filter((name) => keptName.test(name)).map((name) => join(directory, name))) {
-        if ((await readdir(path).catch(() => undefined))?.length === 0) await rmdir(path);
-      }
-    }
-  }
-
   async #renameMember(from: string, to: string): Promise<void> {
     if (!this.#isRenamed) return;
-    if (await pathExists(from)) await rename(from, to);
-    await syncDirectory(this.#dataDir);
+    if (await this.#disk.exists(from)) await this.#disk.rename(from, to);
+    await this.#disk.syncDirectory(this.#dataDir);
+  }
+
+  async #moveEntries(names: readonly string[], { from, to }: Readonly<Record<"from" | "to", string>>): Promise<void> {
+    for (const name of names) await this.#disk.rename(join(from, name), join(to, name));
+    for (const directory of [to, from]) await this.#disk.syncDirectory(directory);
+  }
+
+  async #readNames(directory: string): Promise<string[]> {
+    return (await this.#disk.readDirectory(directory)).map(({ name }) => name);
   }
 
   async #listInUse(part: MemberPart): Promise<string[]> {
-    const directory = this.#pathOf(part);
-    const names = await readdir(directory);
+    const directory = this.pathOf(part);
+    const names = await this.#readNames(directory);
     if (part === "wal" || part === "wal-dir") return names.filter((name) => walFile.test(name));
     const used: string[] = [];
     for (const name of names.filter((one) => !isReservedName(one))) {
       const path = join(directory, name);
-      const stays = this.directories.some((other) => isWithin(other, path)) || (await isPinned(path));
+      const stays = this.directories.some((other) => isWithin(other, path)) || (await this.#disk.isPinned?.(path));
       if (!stays) used.push(name);
     }
     return used;
   }
 
-  #pathOf(part: MemberPart): string {
+  pathOf(part: MemberPart): string {
     if (part === "wal-dir") return this.#walDir;
     return part === "member" ? this.#member : join(this.#member, part);
   }
 }
 
-function isWithin(path: string, directory: string): boolean {
+export function isWithin(path: string, directory: string): boolean {
   return `${path}/`.startsWith(`${directory}/`);
-}
-
-async function moveEntries(
-  names: readonly string[],
-  { from, to }: { readonly from: string; readonly to: string },
-): Promise<void> {
-  for (const name of names) await rename(join(from, name), join(to, name));
-  await syncDirectory(to);
-  await syncDirectory(from);
-}
-
-function moveOrCopy(from: string, to: string): Promise<void> {
-  return rename(from, to).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "EXDEV") throw error;
-    return cp(from, to, { recursive: true });
-  });
 }

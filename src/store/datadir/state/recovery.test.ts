@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { hostDisk } from "../../../platform/host/index.ts";
-import { RequestedRecovery, recoveryMarkerPath } from "./recovery-marker.ts";
+import { memberPaths, recoveryMarkerPath } from "../layout/index.ts";
+import { claimRecovery, endRecovery } from "./recovery.ts";
+import { StateRecord } from "./state-record.ts";
 
 const end = { lastTerm: 4, lastIndex: 20 };
 const later = { lastTerm: 5, lastIndex: 21 };
@@ -17,8 +19,17 @@ async function setUp(t: TestContext, text?: string) {
   const clock = new ManualClock();
   await writeFile(recoveryMarkerPath(dataDir), text ?? JSON.stringify({ ...end, expiresAtMs: clock.wallMs() + 1_000 }));
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
-  const start = () => new RequestedRecovery(dataDir, { clock, logger, disk: hostDisk() });
-  return { dataDir, clock, start, files: () => readdir(join(dataDir, "member")) };
+  const place = { clock, logger, disk: hostDisk(), dirs: memberPaths(dataDir) };
+  const load = async () => {
+    const record = new StateRecord(place);
+    await record.load();
+    return { ...place, record };
+  };
+  const start = () => ({
+    claim: async (log: typeof end) => claimRecovery(log, await load()),
+    finish: async () => endRecovery(await load()),
+  });
+  return { clock, start, files: () => readdir(join(dataDir, "member")) };
 }
 
 test("a marker forces one start", async (t) => {
@@ -44,13 +55,4 @@ test("a marker is deleted if the log has grown, if it has expired, or if it is d
   for (const { clock } of [expired, crashed]) await clock.advance(1_001);
   for (const { start } of [expired, crashed, damaged]) assert.equal(await start().claim(end), false);
   for (const { files } of [grown, expired, crashed, damaged]) assert.deepEqual(await files(), []);
-});
-
-test("a damaged claim neither forces a new cluster nor is deleted", async (t) => {
-  const { start, dataDir } = await setUp(t);
-  assert.equal(await start().isClaimed(), false);
-  await start().claim(end);
-  await writeFile(join(dataDir, "member/RECOVERING"), "{");
-  await assert.rejects(start().claim(end), /RECOVERING is damaged; .* --force-new-cluster/);
-  assert.equal(await start().isClaimed(), true);
 });

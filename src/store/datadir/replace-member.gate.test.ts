@@ -4,8 +4,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { type Left, PowerCut, writeLeft } from "../../../platform/host/testing/power-cut.ts";
-import { isOccupied, isPinned } from "./disks.ts";
+import { type Left, PowerCut, writeLeft } from "../../platform/host/testing/power-cut.ts";
+import { isOccupied, isPinned } from "./layout/index.ts";
 import { replaceMember, resumeReplacement } from "./replace-member.ts";
 
 const parts = ["", "wal", "snap", "store"] as const;
