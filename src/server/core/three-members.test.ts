@@ -58,7 +58,7 @@ class Cluster {
       connect: network.connect,
       fatal: (error: unknown) => assert.fail(String(error)),
     };
-    const dirs = { wal: "/wal", snap: "/snap", store: "/store" };
+    const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/member/store" };
     this.running.push(await startMember({ ...options, name }, deps, dirs));
   }
 

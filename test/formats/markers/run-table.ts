@@ -15,7 +15,7 @@ import { type Outcome, type Row, rows } from "./table.ts";
 /** Most of a row's time is spent waiting for the member's timers. */
 const rowsAtOnce = 5;
 
-interface Trial {
+export interface Trial {
   readonly command: readonly string[];
   readonly row: Row;
   readonly built: BuiltRow;
@@ -37,7 +37,11 @@ async function awaitConnection(t: TestContext, path: string): Promise<void> {
   );
 }
 
-async function checkStart(t: TestContext, { command, row, built, original }: Trial, expected: Outcome): Promise<void> {
+export async function checkStart(
+  t: TestContext,
+  { command, row, built, original }: Trial,
+  expected: Outcome,
+): Promise<void> {
   const before = new DataFiles(built);
   const member = new SampleMember(command, { ...built, name: "m1", endpoint: await freeAddress() });
   try {

@@ -18,7 +18,7 @@ export interface Row extends Recipe {
   readonly name: string;
   /** Of the first start, and of the second. */
   readonly outcome: Outcome;
-  /** The outcome with the current program, if CHANGELOG.md announces a difference. */
+  /** The outcome with the current program, if it is meant to differ. */
   readonly changedTo?: Outcome;
   /** What an operator does after these starts, and the outcome of two more. */
   readonly afterwards?: { readonly step: Step; readonly outcome: Outcome };
@@ -35,6 +35,8 @@ export interface Row extends Recipe {
 const oldData = { keys: ["a", "old"], revision: 3 };
 const newData = { keys: ["a", "new"], revision: 5 };
 const fullData = { keys: ["a", "large", "old"], revision: 12 };
+/** Release 2.0 raises the revision after a loss. */
+const raised = 1_000_000_000;
 const both = ["wal", "backend"] as const;
 
 function serves(data: typeof oldData, more: Partial<Serves & Pick<Outcome, "kept">> = {}): Outcome {
@@ -46,7 +48,8 @@ function waits(state: string, ...remedies: RemedyKind[]): Outcome {
   return { kind: "waits", state, remedies, kept: "untouched" };
 }
 
-function waitsForLeader({ hasAllEntries = true, kept = [] as readonly Part[] } = {}): Outcome {
+/** Without a leader, it writes nothing to its WAL. */
+function waitsForLeader({ hasAllEntries = true, kept = ["wal"] as readonly Part[] } = {}): Outcome {
   return { kind: "waits", state: "leaderless", hasAllEntries, kept };
 }
 
@@ -56,7 +59,7 @@ const exits = (cause: RegExp): Outcome => ({ kind: "exits", cause, kept: "untouc
 
 const [member, store, snap, wal] = ["data/member", "data/member/store", "data/member/snap", "data/member/wal"];
 const [minuteMs, dayMs] = [60_000, 86_400_000];
-const ids = { m1: "1156fe9175e39b97", m2: "3459723e95e3e573", singleCluster: "5e7087bc289a622" };
+const ids = { m1: "1156fe9175e39b97", m2: "ade1821063140735", singleCluster: "5e7087bc289a622" };
 const peers = ["m2", "m3"].map((name) => ({ peerUrls: [peerUrlOf(name)], clientUrls: [`unix://${name}:2379`] }));
 
 const mark = (name: string, content: Content = ""): Step => ({ write: `${member}/${name}`, content });
@@ -66,9 +69,9 @@ const withoutChecksum = (content: object): string => `${JSON.stringify(content)}
 /** If `text` is in a value, the JSON stays valid, and only the checksum shows the damage. */
 const damage = (name: string, text: string): Step => ({ flip: `${member}/${name}`, at: text });
 /** The backend still opens. */
-const damageValue: Step = { flip: `${store}/000003.seg`, at: "value of new" };
+const damageValue: Step = { flip: `${store}/000002.seg`, at: "value of new" };
 /** The backend does not open. */
-const damageBackend: Step = { flip: `${store}/CURRENT`, at: 0 };
+const damageBackend: Step = { flip: `${store}/MANIFEST-*`, at: 10 };
 const damageWalEnd: Step = { appendGarbage: wal };
 
 type Stage = readonly [name: string, steps: readonly Step[], outcome?: Outcome];
@@ -393,7 +396,7 @@ const histories: Row[] = [
     base: "three",
     steps: [atLimit, damageBackend],
     outcome: waits("failing-disk", "allow-repairs", "replace"),
-    afterwards: { step: unmark("REPAIRS"), outcome: waitsForLeader({ kept: ["backend"] }) },
+    afterwards: { step: unmark("REPAIRS"), outcome: waitsForLeader({ kept: both }) },
   },
   {
     name: "REPAIRS: beyond the limit with intact data, until it is deleted",
@@ -444,6 +447,7 @@ const losses: Row[] = [
     base: "new",
     steps: [damageWalEnd, mark("ACCEPT-LOSS-10")],
     outcome: serves(newData, { repairs: 1, kept: ["wal"] }),
+    changedTo: serves(newData, { repairs: 1, kept: ["wal"], revision: raised }),
   },
   {
     name: "ACCEPT-LOSS: for another index",
@@ -471,7 +475,7 @@ function request(name: string, { lastIndex = 10, leftMs = 60 * minuteMs } = {}):
   return mark(name, ({ nowMs }) => formatMarker({ lastTerm: 2, lastIndex, expiresAtMs: nowMs + leftMs }));
 }
 
-const recovered = { outcome: serves(oldData) };
+const recovered = { outcome: serves(oldData), changedTo: serves({ ...oldData, revision: raised }) };
 const ignored = { outcome: waitsForLeader() };
 
 const recoveries: Row[] = [
@@ -493,7 +497,8 @@ const recoveries: Row[] = [
   {
     name: "RECOVERING: damaged",
     steps: [request("RECOVERING"), damage("RECOVERING", "0,")],
-    outcome: exits(/RECOVERING is damaged/),
+    outcome: { ...exits(/RECOVERING is damaged/), kept: ["wal"] as const },
+    changedTo: exits(/RECOVERING is damaged/),
   },
   {
     name: "RECOVER: with CONFLICT",

@@ -16,7 +16,7 @@ import { plainCredentials } from "../testing/plain-credentials.ts";
 import { startMember } from "./start-member.ts";
 
 const { PutRequest, RangeRequest } = etcdserverpb;
-const dirs = { wal: "/member/wal", snap: "/member/snap", store: "/member/store" };
+const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/member/store" };
 const options = optionsInTest({
   name: "a",
   initialCluster: [{ name: "a", peerUrls: ["http://a:2380"] }],

@@ -26,7 +26,8 @@ function recorder(): { log: Logger; warnings: string[] } {
 /** Another process that takes the lock and reports it. */
 async function holder(dataDir: string): Promise<ChildProcess> {
   const script = `
-    const { lockDataDir, RealClock } = await import(${JSON.stringify(new URL("index.ts", import.meta.url).href)});
+    const { lockDataDir } = await import(${JSON.stringify(import.meta.resolve("./lock.ts"))});
+    const { RealClock } = await import(${JSON.stringify(import.meta.resolve("../../../platform/host/index.ts"))});
     const lock = await lockDataDir(process.argv[1], { clock: new RealClock(), log: console });
     console.log("locked");
     setInterval(() => lock, 1_000);

@@ -11,22 +11,23 @@ export interface PeerAddresses {
 type BackendVerdict = "diverged" | "damaged";
 
 /** A fault that no inspection would find again. The next start that succeeds ends it. */
-export type Pending = { readonly cause: string; readonly peers: readonly PeerAddresses[] } & /**
- * The leader lacks entries that this member has committed, so only an operator can choose between the two histories.
- * The member stays out of raft, because a snapshot from the leader would replace its data.
- */
-(
+export type Pending = PendingFault & { readonly cause: string; readonly peers: readonly PeerAddresses[] };
+
+type PendingFault =
+  /**
+   * The leader lacks entries that this member has committed, so only an operator can choose between the two histories.
+   * The member stays out of raft, because a snapshot from the leader would replace its data.
+   */
   | { readonly kind: "conflict" }
   /** The backend may be a copy that is ahead of the WAL. */
   | { readonly kind: "repaired" }
   | { readonly kind: "backend"; readonly backend: BackendVerdict }
+  /** The WAL must not be used. The other fields come only from an interrupted repair of an earlier release. */
   | {
-      /** The WAL must not be used. The other fields come only from an interrupted repair of an earlier release. */
       readonly kind: "log";
       readonly backend?: BackendVerdict | undefined;
       readonly identity?: { readonly memberId: string; readonly clusterId: string } | undefined;
-    }
-);
+    };
 
 export type OwnAlarm = "CORRUPT" | "NOSPACE";
 
