@@ -1,3 +1,4 @@
+// The steps of a member's start, in their order. docs/internals/request-paths.md has a summary.
 import { channel } from "node:diagnostics_channel";
 import { accelerateCrc32c, applianceCommit, applianceVersion, type Clock } from "../../platform/base/index.ts";
 import {

@@ -74,7 +74,11 @@ async function queryAsClient(member: SampleMember): Promise<Observation | undefi
     return { kind: "waits", state, remedies: kinds.filter((kind) => remedyPatterns[kind].test(remedy)) };
   }
   const { alarms = [] } = await member.request<{ alarms?: { alarm: string }[] }>("/v3/maintenance/alarm", {});
-  const { header, kvs = [] } = await member.request<Range>("/v3/kv/range", { ...all, keys_only: state !== "intact" });
+  // A read of damaged values would fail.
+  const { header, kvs = [] } = await member.request<Range>(
+    "/v3/kv/range",
+    state === "damaged" ? { key: btoa("none") } : all,
+  );
   return {
     kind: "serves",
     keys: kvs.map(({ key }) => atob(key)),

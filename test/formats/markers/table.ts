@@ -594,7 +594,7 @@ const backends: Row[] = [
     base: "rebuilt",
     steps: [damageValue, mark("store/VERIFY")],
     isEventual: true,
-    outcome: serves(newData, { state: "damaged", alarms: ["CORRUPT"] }),
+    outcome: serves(newData, { state: "damaged", keys: [], alarms: ["CORRUPT"] }),
   },
 ];
 

@@ -30,8 +30,8 @@ export class LoneMember {
     return startAlone({ bin, dataDir: join(path, "data"), flags: this.#flags, env: { ...env, ...variables } });
   }
 
-  recording(history: History): Recording {
-    const options = { bin: this.#workbench.bin, flags: this.#flags, history };
+  recording(history: History, { isDamaged = false } = {}): Recording {
+    const options = { bin: this.#workbench.bin, flags: this.#flags, history, isDamaged };
     return {
       directories: [this.directory],
       check: ([path], cutMs) => checkAlone(join(path!, "data"), { ...options, cutMs }),
@@ -65,14 +65,20 @@ interface CheckOptions {
   readonly flags: readonly string[];
   readonly history: History;
   readonly cutMs: number;
+  /** The workload itself has damaged the data, so a repair is expected. */
+  readonly isDamaged?: boolean;
 }
 
 /** Starts the member, compares it with the history, and writes once more. */
-export async function checkAlone(dataDir: string, { bin, flags, history, cutMs }: CheckOptions): Promise<string[]> {
+export async function checkAlone(dataDir: string, options: CheckOptions): Promise<string[]> {
+  const { bin, flags, history, cutMs, isDamaged } = options;
   const server = await spawnAlone({ bin, dataDir, flags });
   try {
     if (!(await server.ready())) return [`${doesNotStart}: ${server.problem}`];
-    return [...(await findStoreProblems(server.client, { history, cutMs })), ...server.damageReports];
+    return [
+      ...(await findStoreProblems(server.client, { history, cutMs })),
+      ...(isDamaged ? [] : server.damageReports),
+    ];
   } catch (error) {
     return [`${(error as Error).message}; ${server.problem}`];
   } finally {

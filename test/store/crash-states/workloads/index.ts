@@ -9,6 +9,7 @@ import { levelLogs } from "./level-logs.ts";
 import { levelRotation } from "./level-rotation.ts";
 import { membership } from "./membership.ts";
 import { migration } from "./migration.ts";
+import { repair } from "./repair.ts";
 import { restarts } from "./restarts.ts";
 import { restore } from "./restore.ts";
 import { rotation } from "./rotation.ts";
@@ -26,6 +27,7 @@ export const workloads: readonly Workload[] = [
   levelLogs,
   levelRotation,
   migration,
+  repair,
   restarts,
   restore,
   importing,
