@@ -21,6 +21,7 @@ export {
   isOutage,
   isRepeatable,
   isStaleToken,
+  isStreamOutage,
   shouldRetry,
 } from "./retry-rules.ts";
 export { Status } from "./status.ts";

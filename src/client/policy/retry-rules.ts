@@ -69,6 +69,11 @@ export function isOutage(error: ClientError): boolean {
   );
 }
 
+/** Like `isOutage`, for requests that store nothing. Only their login can fail for space, while a disk is full. */
+export function isStreamOutage(error: ClientError): boolean {
+  return isOutage(error) || error.message === etcdErrors.NoSpace.message;
+}
+
 export function isLeaderless(error: ClientError): boolean {
   return error.message === etcdErrors.NoLeader.message;
 }

@@ -77,6 +77,7 @@ test("timeouts and overload are never final; stale tokens and missing leaders ar
   for (const [error, streams] of [
     [new ClientError(etcdErrors.NotProposed), 21],
     [new ClientError(etcdErrors.RequestTooManyRequests), 21],
+    [new ClientError(etcdErrors.NoSpace), 21],
     [new ClientError(etcdErrors.NoLeader), 3],
     [stale, policyLimits.loginsMax + 1],
   ] as const) {

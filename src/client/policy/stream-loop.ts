@@ -1,7 +1,7 @@
 import { CallLimit, type ClientDeps } from "./call-limit.ts";
 import { ClientError } from "./client-error.ts";
 import { policyLimits } from "./limits.ts";
-import { backoffMs, isLeaderless, isOutage } from "./retry-rules.ts";
+import { backoffMs, isLeaderless, isStreamOutage } from "./retry-rules.ts";
 
 /** Callbacks for a series of streams. */
 interface StreamCallbacks<Stream extends { cancel(): void }> {
@@ -75,7 +75,7 @@ export class StreamLoop<Stream extends { cancel(): void }> {
   #mayReopen(error: ClientError): boolean {
     const { leaderlessMax = Number.POSITIVE_INFINITY } = this.#callbacks;
     if (this.#callbacks.isCuredByLogin?.(error) === true) return ++this.#rejections.logins <= policyLimits.loginsMax;
-    return isLeaderless(error) ? ++this.#rejections.leaderless <= leaderlessMax : isOutage(error);
+    return isLeaderless(error) ? ++this.#rejections.leaderless <= leaderlessMax : isStreamOutage(error);
   }
 
   /** @returns why the stream ended; undefined if the server ended it normally */

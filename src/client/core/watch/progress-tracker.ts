@@ -5,8 +5,8 @@ import {
   type CallLimit,
   ClientError,
   hasOrderedProgress,
-  isOutage,
   isStaleToken,
+  isStreamOutage,
   policyLimits,
 } from "../../policy/index.ts";
 import { streamLimits } from "../limits.ts";
@@ -19,7 +19,7 @@ async function fetchWithRetries(limit: CallLimit, fetchVersion: () => Promise<st
       return await fetchVersion();
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      if (!isOutage(error) && !(isStaleToken(error.message) && failures <= policyLimits.loginsMax)) throw error;
+      if (!isStreamOutage(error) && !(isStaleToken(error.message) && failures <= policyLimits.loginsMax)) throw error;
       await limit.pause(backoffMs(failures, limit.deps.fraction()));
     }
   }
