@@ -21,6 +21,7 @@ export class Operator {
   readonly #ledger: Ledger;
   readonly #installed = new Set<bigint>();
   readonly #givenUp = new Set<bigint | undefined>();
+  #hasAcceptedLoss = false;
   #backup: MemoryDisk | undefined;
 
   constructor(site: Site, ledger: Ledger) {
@@ -59,6 +60,7 @@ export class Operator {
     const hasQuorum = machines.some((one) => one.running?.member.raft.isLeader);
     if (kind === "accept-loss") {
       this.#giveUp(remedy.index);
+      this.#hasAcceptedLoss = true;
       await this.#write(machine, `/data/member/${markerNames.acceptLoss}${remedy.index}`, "");
     } else if (kind === "recover")
       await this.recover(this.#site.find(`m${numberOf(remedy.at.peerUrls[0]!)}`)!, remedy.index);
@@ -96,6 +98,8 @@ export class Operator {
   /** One step towards the planned members. @returns whether the cluster has them */
   async resize(): Promise<boolean> {
     const site = this.#site;
+    // The lost entries may have added a member, which then reports that it is not one.
+    if (this.#hasAcceptedLoss) for (const one of site.machines.filter(({ isRetired }) => isRetired)) site.retire(one);
     const response = await site.connection.call(pick(site.random, site.machines), async (member) => {
       const { members: api, clusterId } = member;
       const members = await api.list({ linearizable: true });

@@ -29,6 +29,7 @@ const memberExceptions = {
   "a stream that requires a leader ends": ["leader loss"],
   "a new stream that requires a leader is rejected": faultCauses,
   "a member that lags rejects a new token": faultCauses,
+  "a write is rejected for lack of space": ["outage"],
   "a lease expires": ["slowness", "outage"],
   "a watch that is behind is compacted": ["compaction"],
   "a token expires while a request is under way": ["token expiry"],

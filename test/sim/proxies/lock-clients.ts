@@ -39,12 +39,14 @@ export class Contest {
   }
 
   async runByLibrary(route: Route): Promise<void> {
-    const { library } = route;
+    const { library, world } = route;
     const lease = { ttlSeconds: 10 };
-    await using owner = await (this.#name === "/lock"
-      ? library.lock(this.#name, lease)
-      : library.election(this.#name).campaign("", lease));
-    await this.#hold(route, owner.lost);
+    const acquiring =
+      this.#name === "/lock" ? library.lock(this.#name, lease) : library.election(this.#name).campaign("", lease);
+    await using owner = await acquiring.catch((error: { code?: string }) => {
+      if (!world.allows("a write is rejected for lack of space", error.code === "NO_SPACE")) throw error;
+    });
+    await (owner === undefined ? world.pause(100, 500) : this.#hold(route, owner.lost));
   }
 
   async #hold({ world, name }: Route, lost: AbortSignal | undefined): Promise<void> {
