@@ -54,7 +54,7 @@ test("clusters repair the damaged files of a minority", async () => {
 
 test("clusters with damage on any number of members return, or print a remedy that works", async () => {
   // Add `--disaster` to replay one.
-  const seeds = [1, 2, 6, 10, 11, 22, 63, 133, 166, 582683072, 700000114, 700000125, 107622063, 644264057];
+  const seeds = [1, 2, 6, 10, 11, 22, 63, 133, 166, 582683072, 700000114, 700000125, 107622063, 644264057, 395217700];
   const reports = await passingRuns(seeds, { isDisaster: true });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
   for (const kind of ["remedy: accept-loss", "remedy: salvage", "site-wide power cut"])

@@ -74,7 +74,7 @@ async function beginRound(deps: RepairDataDeps): Promise<Round> {
   const forcedBy = deps.options.forceNewCluster !== undefined ? "flag" : recovers ? "recovery" : undefined;
   // A forced start chooses this member's history.
   if (forcedBy !== undefined && record.state.pending?.kind === "conflict") await record.endConflict();
-  const inspection = await inspectData({ ...place, ...deps, record, forcedBy, acceptedIndexes: [] });
+  const inspection = await inspectData({ ...place, ...deps, record, forcedBy });
   return { inspection, forcedBy, failures: {}, untilMs: findRepeatTime(startMs, place.clock.monotonicMs()) };
 }
 

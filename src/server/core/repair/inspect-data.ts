@@ -8,7 +8,7 @@ import {
   listAsidePaths,
   type MigrationProgress,
 } from "../../../store/backend/index.ts";
-import type { PeerAddresses, StateRecord } from "../../../store/datadir/state/index.ts";
+import { listAcceptedLosses, type PeerAddresses, type StateRecord } from "../../../store/datadir/state/index.ts";
 import { type ClusterMember, decodeMember, decodeV2State } from "../../../store/membership/index.ts";
 import { type ReadableLog, salvageMetadata } from "../../../store/wal/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
@@ -31,8 +31,7 @@ import { listStaged } from "./staged-files.ts";
 
 interface InspectionDeps extends DataPlace {
   readonly name: string;
-  readonly record: Pick<StateRecord, "state" | "damage">;
-  readonly acceptedIndexes: readonly number[];
+  readonly record: Pick<StateRecord, "dir" | "state" | "damage">;
   /** What has gone wrong with this data since the process was started. */
   readonly fault: DataFault | undefined;
   /** If set, the member continues alone, so it does not matter how its data compares with that of the others. */
@@ -167,7 +166,7 @@ async function inspectDamage(damage: Damage): Promise<Inspection> {
     commit: locate(readable.hardState.commit),
     hasAllEntries: (loss === "none" || loss === "vote") && last.term >= (record.state.rebuilt?.term ?? 0),
     hasBackend: backend.kind === "intact" || (replayable !== undefined && replayable.fromIndex <= replaysFrom),
-    acceptedIndexes: damage.acceptedIndexes,
+    acceptedIndexes: await listAcceptedLosses(damage.disk, record.dir),
     canRaise: true,
   };
   const own = members.find(({ id, name }) =>

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { findExchange, listAcceptedLosses, StateRecord } from "../../../store/datadir/state/index.ts";
+import { findExchange, StateRecord } from "../../../store/datadir/state/index.ts";
 import { decide } from "./decide.ts";
 import { describeFaults, describeObstacle } from "./describe-decision.ts";
 import type { Facts } from "./facts.ts";
@@ -22,12 +22,11 @@ export async function previewStart(
   const record = new StateRecord(deps);
   const unfinished =
     (await findExchange({ disk, dataDir: dirname(record.dir), walDir: dirs.wal })) ?? (await record.read());
-  if (unfinished !== undefined)
+  if (typeof unfinished === "object")
     return unfinished.cause === undefined
       ? { kind: "start" }
       : { kind: "repair", detail: unfinished.cause, needsOthers: false };
-  const acceptedIndexes = await listAcceptedLosses(disk, record.dir);
-  const found = { ...deps, ...(await inspectData({ ...deps, record, acceptedIndexes, fault: undefined })) };
+  const found = { ...deps, ...(await inspectData({ ...deps, record, fault: undefined })) };
   const isDiskFailing = listRecentRepairs(record.state, clock).length >= repairsMaxDefault;
   const decision = decide({ ...found, isDiskFailing, isRunning: false, failures: {}, cluster: undefined });
   if ("obstacle" in decision) return { kind: decision.kind, ...describeObstacle(decision, found) };

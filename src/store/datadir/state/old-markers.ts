@@ -38,7 +38,7 @@ const historyFormat = jsonMarker<OldHistory>(
 export async function mergeOldMarkers(
   recorded: MemberState | undefined,
   { disk, dir }: { readonly disk: Disk; readonly dir: string },
-): Promise<{ readonly state: MemberState; readonly installing: OldRepair | undefined } | string> {
+): Promise<{ readonly state: MemberState; readonly repair: OldRepair | "damaged" | undefined } | string> {
   const state = recorded ?? emptyState;
   const names = await listNames(disk, dir);
   // The WAL may be half changed, or the request may have expired. Either guess could split the cluster.
@@ -70,7 +70,7 @@ export async function mergeOldMarkers(
       ownAlarms: [...ownAlarms],
       repairs: [...state.repairs, ...added],
     },
-    installing: typeof repair === "object" && repair.install !== undefined ? repair : undefined,
+    repair,
   };
 }
 

@@ -117,6 +117,14 @@ test("a damaged REPAIRS of an earlier release counts as the member's claim to a 
   assert.deepEqual((await load(await createDisk({ REPAIRS: "{" }))).state.ownAlarms, ["CORRUPT"]);
 });
 
+test("a REPAIRING that cannot be read stays, and counts again once it can", async () => {
+  const disk = await createDisk({ REPAIRING: "{" });
+  assert.partialDeepStrictEqual((await load(disk)).state.pending, { kind: "log", backend: "damaged" });
+  assert.deepEqual(await list(disk), ["REPAIRING"]);
+  await put(disk, "REPAIRING", oldMarkers.REPAIRING);
+  assert.deepEqual((await load(disk)).state.pending, converted.pending);
+});
+
 test("the old markers give the same state after a crash at any step of their conversion", async () => {
   const random = new SeededRandom(testSeed);
   for (let cutAt = 0, isDone = false; !isDone; cutAt++) {

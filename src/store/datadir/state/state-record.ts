@@ -56,8 +56,8 @@ export class StateRecord {
     this.#place = { disk, clock, dirs, dataDir: dirname(this.dir), walDir: dirs.wal, ...(logger && { logger }) };
   }
 
-  /** Changes nothing on disk. @returns a repair that an earlier release has begun to install */
-  async read(): Promise<StagedRepair | undefined> {
+  /** Changes nothing on disk. @returns the REPAIRING of an earlier release, if it is damaged or being installed */
+  async read(): Promise<StagedRepair | "damaged" | undefined> {
     const { disk } = this.#place;
     const file = this.#fileIn(this.dir);
     const recorded = await file.read();
@@ -69,7 +69,7 @@ export class StateRecord {
       state = { ...state, pending: undefined };
     if (!(await this.#hasRepairsFile())) state = { ...state, repairs: [] };
     this.state = state;
-    return found.installing;
+    return found.repair === "damaged" || found.repair?.install !== undefined ? found.repair : undefined;
   }
 
   /** Finishes an exchange, reads the state, and stores it again if a copy is damaged or out of date. */
@@ -82,6 +82,8 @@ export class StateRecord {
       return;
     }
     const installing = await this.read();
+    // The error may be transient, so that file stays until a repair has replaced what it describes.
+    if (installing === "damaged") return;
     if (installing !== undefined) return this.install(installing, this.state.rebuilt);
     if (this.damage !== undefined || !(await this.#place.disk.exists(this.dir))) return;
     // A full disk must not prevent a start. The same files give the same state next time.
