@@ -1,4 +1,4 @@
-// The data of a stopped member, and its replacement by store/datadir/layout/replace-member.ts. The new data is built on the
+// The data of a stopped member, and its replacement by store/datadir/replace-member.ts. The new data is built on the
 // disk of the store:
 //
 //   restored/member             what is being restored

@@ -9,6 +9,7 @@ export { parseGoInt, parseGoUint } from "./go-numbers.ts";
 export { interruption } from "./interruption.ts";
 export type { CliIo, CliOutput } from "./io.ts";
 export { openOutcome } from "./outcome.ts";
+export { parseFlags } from "./parse-flags.ts";
 export { processIo } from "./process-io.ts";
 export { ProgressLine } from "./progress-line.ts";
 export { getGivenArguments, redactSecrets } from "./redact-secrets.ts";

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { hostname } from "node:os";
 import { test } from "node:test";
-import { FlagValues } from "../../platform/cli/flag-values.ts";
-import { parseFlags } from "../../platform/cli/parse-flags.ts";
+import { FlagValues, parseFlags } from "../../platform/cli/index.ts";
 import { grpcProxy } from "./command.ts";
 import { proxyGroup } from "./settings.ts";
 

@@ -1,5 +1,5 @@
-// Writes the peers file, whose format is in store/datadir/layout/peers-file.ts. The first member of a grown cluster may still
-// list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
+// Writes the peers file, whose format is in store/datadir/layout/peers-file.ts. The first member of a grown cluster may
+// still list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
 // clients would see no keys.
 import { readFile, rm } from "node:fs/promises";
 import { afterAbout, type Clock, type Logger, SharedRuns } from "../../platform/base/index.ts";

@@ -419,7 +419,7 @@ const histories: Row[] = [
   },
 ];
 
-// WAL-REBUILT and ACCEPT-LOSS. The last entry of `three` has the index 10 and the term 2, and that of `new` the index 10.
+// WAL-REBUILT and ACCEPT-LOSS. The last entries of `three` and `new` have the index 10, the former in term 2.
 
 const losses: Row[] = [
   { name: "WAL-REBUILT: a single member after an accepted loss", base: "rebuilt", outcome: serves(newData) },

@@ -34,7 +34,7 @@ export class QuotaAlarm {
     this.#deps = deps;
   }
 
-  /** Call this when the member is ready. Until then, it may not have applied the alarm that it raised before a crash. */
+  /** Call this when the member is ready. Until then, it may not have applied an alarm from before a crash. */
   start(): void {
     this.#isReady = true;
     this.applied();
