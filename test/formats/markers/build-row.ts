@@ -31,7 +31,7 @@ export const archive = join(import.meta.dirname, "bases-1.4.0.tar.gz");
  * - full: `old` with the key `large`, a NOSPACE alarm and QUOTA-ALARM.
  * - three: one of three members, with the keys of `old`.
  */
-export type Base = "old" | "new" | "rebuilt" | "full" | "three";
+type Base = "old" | "new" | "rebuilt" | "full" | "three";
 
 /** The content of a marker, given the row's directory and the time of the build. */
 export type Content = string | ((context: { readonly directory: string; readonly nowMs: number }) => string);
@@ -69,7 +69,7 @@ export interface BuiltRow {
 }
 
 /** The files with data in a WAL's, a snapshot's or a backend's directory, also if they are set aside. */
-export const dataFile = /(\.(wal|snap|seg|ldb|log)(\.damaged)?|\/CURRENT|\/MANIFEST-\d+)$/;
+const dataFile = /(\.(wal|snap|seg|ldb|log)(\.damaged)?|\/CURRENT|\/MANIFEST-\d+)$/;
 
 function crc32c(bytes: Buffer): number {
   let crc = ~0;
