@@ -70,8 +70,8 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
   {
     name: "streams wait for memory that their own windows hold",
     file: `${watch}/watch-feed.ts`,
-    find: "(mayRepeat || watch.watchers.size > 1 || this.clients.size > 1)",
-    replace: "true",
+    find: "if (this.#readsWhole(watch, large.length))",
+    replace: "if (true)",
     script: "test/sim/proxies/limits.test.ts",
   },
   {
@@ -102,9 +102,9 @@ const forwardingMutants: typeof mutants = [
   },
   {
     name: "a resumed or merged watcher gets earlier events",
-    file: `${watch}/watch-messages.ts`,
-    find: "if (events.firstRevision >= firstRevision) return events;",
-    replace: "return events;",
+    file: `${watch}/watch-feed.ts`,
+    find: "if (events.firstRevision >= clientRevision)",
+    replace: "if (events.lastRevision >= clientRevision)",
   },
   {
     name: "a large response repeats the last revision",

@@ -43,7 +43,7 @@ for (const [what, damage] of Object.entries(damages)) {
     const { found } = await restartTwice(dataDir);
     assert.deepEqual(found, withWholeLog.written);
     const names = await readdir(join(dataDir, "member"));
-    const evidence = damage === withoutManifest ? ["REPAIRS", "store.damaged"] : [];
+    const evidence = damage === withoutManifest ? ["REPAIRS", "STATE", "STATE.copy", "store.damaged"] : [];
     assert.deepEqual(names.sort(), ["snap", "store", "wal", ...evidence].sort());
   });
 }

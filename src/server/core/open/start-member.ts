@@ -73,6 +73,7 @@ export async function startMember(
   await removeAcceptedLosses(disk, record.dir);
   await removeStaged(disk, dirs);
   if (record.state.pending !== undefined) await record.update({ pending: undefined });
+  else await record.convert();
   const log =
     forced === undefined
       ? reconciled

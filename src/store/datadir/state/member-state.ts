@@ -51,3 +51,7 @@ export const emptyState: MemberState = { ownAlarms: [], repairs: [] };
 export function isBinding({ pending, recovery, rebuilt }: MemberState): boolean {
   return (pending ?? recovery ?? rebuilt) !== undefined;
 }
+
+export function isEmpty(state: MemberState): boolean {
+  return !isBinding(state) && state.ownAlarms.length + state.repairs.length === 0;
+}

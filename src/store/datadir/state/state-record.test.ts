@@ -43,9 +43,10 @@ async function createDisk(files: Record<string, string> = {}): Promise<MemoryDis
   return disk;
 }
 
-async function load(disk: MemoryDisk): Promise<StateRecord> {
+async function load(disk: MemoryDisk, { converts = true } = {}): Promise<StateRecord> {
   const record = new StateRecord({ disk, clock: new ManualClock(), dirs: memberPaths("/data") });
   await record.load();
+  if (converts) await record.convert();
   return record;
 }
 
@@ -119,10 +120,19 @@ test("a damaged REPAIRS of an earlier release counts as the member's claim to a 
 
 test("a REPAIRING that cannot be read stays, and counts again once it can", async () => {
   const disk = await createDisk({ REPAIRING: "{" });
-  assert.partialDeepStrictEqual((await load(disk)).state.pending, { kind: "log", backend: "damaged" });
+  assert.partialDeepStrictEqual((await load(disk, { converts: false })).state.pending, {
+    kind: "log",
+    backend: "damaged",
+  });
   assert.deepEqual(await list(disk), ["REPAIRING"]);
   await put(disk, "REPAIRING", oldMarkers.REPAIRING);
   assert.deepEqual((await load(disk)).state.pending, converted.pending);
+});
+
+test("the old markers stay as they are until the start goes ahead", async () => {
+  const disk = await createDisk(oldMarkers);
+  assert.deepEqual((await load(disk, { converts: false })).state, converted);
+  assert.deepEqual([await list(disk, "/data"), await list(disk)], [["member"], Object.keys(oldMarkers).sort()]);
 });
 
 test("the old markers give the same state after a crash at any step of their conversion", async () => {

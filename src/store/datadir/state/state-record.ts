@@ -21,7 +21,7 @@ import {
   repaired,
   writeExchange,
 } from "./exchange.ts";
-import { emptyState, isBinding, type MemberState, type OwnAlarm, type Pending } from "./member-state.ts";
+import { emptyState, isBinding, isEmpty, type MemberState, type OwnAlarm, type Pending } from "./member-state.ts";
 import { mergeOldMarkers, removeOldMarkers, writeRepairsNotice } from "./old-markers.ts";
 
 /** This can exceed the limit on repairs, because a member renews a damaged WAL regardless of it. */
@@ -50,6 +50,8 @@ export class StateRecord {
   damage: string | undefined;
   readonly #place: RecordPlace & ExchangePlace;
   readonly #writes = new SerialQueue();
+  /** The state is only in the markers of an earlier release. */
+  #isUnconverted = false;
 
   constructor({ disk, clock, dirs, logger }: RecordPlace) {
     this.dir = dirname(dirs.snap);
@@ -69,6 +71,7 @@ export class StateRecord {
       state = { ...state, pending: undefined };
     if (!(await this.#hasRepairsFile())) state = { ...state, repairs: [] };
     this.state = state;
+    this.#isUnconverted = recorded === undefined && !isEmpty(state);
     return found.repair === "damaged" || found.repair?.install !== undefined ? found.repair : undefined;
   }
 
@@ -85,8 +88,17 @@ export class StateRecord {
     // The error may be transient, so that file stays until a repair has replaced what it describes.
     if (installing === "damaged") return;
     if (installing !== undefined) return this.install(installing, this.state.rebuilt);
-    if (this.damage !== undefined || !(await this.#place.disk.exists(this.dir))) return;
-    // A full disk must not prevent a start. The same files give the same state next time.
+    if (this.damage === undefined && !this.#isUnconverted && (await this.#place.disk.exists(this.dir)))
+      await this.#save();
+  }
+
+  /** Call this once the start goes ahead. Until then, the earlier release can still use its markers. */
+  async convert(): Promise<void> {
+    if (this.#isUnconverted) await this.#save();
+  }
+
+  /** A full disk must not prevent a start. The same files give the same state next time. */
+  async #save(): Promise<void> {
     await this.update({}).catch((error: unknown) => (isDiskFull(error) ? undefined : Promise.reject(error)));
   }
 
@@ -95,9 +107,8 @@ export class StateRecord {
     this.state = { ...this.state, ...changes };
     return this.#writes.run(async () => {
       const { state } = this;
-      const isNeeded = isBinding(state) || state.ownAlarms.length + state.repairs.length > 0;
       if (isBinding(state)) await guardState(this.#place, true);
-      await this.#fileIn(this.dir).write(isNeeded ? state : undefined);
+      await this.#fileIn(this.dir).write(isEmpty(state) ? undefined : state);
       await removeOldMarkers(this.#place.disk, this.dir);
       if (!isBinding(state)) await guardState(this.#place, false);
     });
