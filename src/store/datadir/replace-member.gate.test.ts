@@ -82,6 +82,8 @@ test("a replacement is not resumed without its disks, or from a journal that nam
   rmSync(disk, { recursive: true });
   await assert.rejects(resumeReplacement(location), /mount its disk/);
   writeFileSync(join(location.dataDir, "REPLACING"), JSON.stringify({ parts: ["wal-dir"], walDir: disk, use: ".." }));
+  await assert.rejects(resumeReplacement(location), /mount its disk/);
+  rmSync(join(location.dataDir, "REPLACING.copy"));
   await assert.rejects(resumeReplacement(location), /is damaged/);
 });
 

@@ -243,7 +243,7 @@ test("every decision keeps the rules", (t) => {
   t.diagnostic(`${count} combinations`);
   assert.equal(
     [...seen].sort().join(" "),
-    "accept-loss allow-repairs catch-up doctor enable-repair fetch free-space keep recover refuse repair replace replay restart rewrite run salvage start text wait",
+    "accept-loss allow-repairs catch-up doctor enable-repair fetch free-space keep recover refuse rejoin repair replace replay restart retry rewrite run salvage start text upgrade wait",
   );
 });
 
