@@ -1,4 +1,4 @@
-// Goal: after the current program has converted a data directory, release 1.4 either continues on it or refuses to start.
+// Goal: after the current program has used a data directory, release 1.4 either continues on it or refuses to start.
 import { test } from "node:test";
 import { buildRelease } from "../../../scripts/upstream/build-release.ts";
 import { ownCommand } from "../../support/own-command.ts";
