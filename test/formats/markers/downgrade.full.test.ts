@@ -29,10 +29,7 @@ for (const [name, refuses] of Object.entries(isPending)) {
     const current = { command: ownCommand("etcd"), row, built, original: new DataFiles(built) };
     const outcome = row.changedTo ?? row.outcome;
     await checkStart(t, current, outcome);
-    // The count of repairs begins again.
-    const expected = refuses
-      ? { kind: "exits", cause: /REPLACING is damaged/, kept: "untouched" }
-      : { ...outcome, ...(outcome.kind === "serves" && { state: "intact", repairs: 0 }) };
+    const expected = refuses ? { kind: "exits", cause: /REPLACING is damaged/, kept: "untouched" } : outcome;
     await checkStart(t, { ...current, command: previous }, expected as Outcome);
     await checkStart(t, current, outcome);
   });

@@ -45,6 +45,9 @@ export interface MemberState {
   readonly repairs: DataCondition["repairs"];
 }
 
+/** This can exceed the limit on repairs, because a member renews a damaged WAL regardless of it. */
+export const repairsKeptMax = 20;
+
 export const emptyState: MemberState = { ownAlarms: [], repairs: [] };
 
 /** Whether a start must know this state. Without the rest, an alarm stays, or more repairs are allowed. */

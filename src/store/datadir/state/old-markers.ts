@@ -2,7 +2,7 @@
 // are merged into the record whenever they exist. Merging them again after a crash gives the same state.
 import { type Disk, emptyMarker, jsonMarker, MarkerFile, markerNames } from "../../../platform/base/index.ts";
 import { recoveryFormat } from "../layout/index.ts";
-import { emptyState, type MemberState, type Pending } from "./member-state.ts";
+import { emptyState, type MemberState, type Pending, repairsKeptMax } from "./member-state.ts";
 
 export const oldNames = { repairing: "REPAIRING", recovering: "RECOVERING", quotaAlarm: "QUOTA-ALARM" } as const;
 const walRebuilt = /^WAL-REBUILT-([1-9]\d{0,14})$/;
@@ -68,7 +68,7 @@ export async function mergeOldMarkers(
       recovery: recovery ?? state.recovery,
       rebuilt: term === 0 ? undefined : { lossTerm: 0, ...state.rebuilt, term },
       ownAlarms: [...ownAlarms],
-      repairs: [...state.repairs, ...added],
+      repairs: [...state.repairs, ...added].sort((a, b) => a.atMs - b.atMs).slice(-repairsKeptMax),
     },
     repair,
   };
@@ -84,20 +84,18 @@ function convertRepair(repair: OldRepair | "damaged", dir: string): Pending {
 }
 
 /** Call this once the record has their content. */
-export async function removeOldMarkers(disk: Disk, dir: string): Promise<void> {
+export async function removeOldMarkers(disk: Disk, dir: string, { repairs }: MemberState): Promise<void> {
   const isOld = (name: string): boolean => Object.values<string>(oldNames).includes(name) || walRebuilt.test(name);
   for (const name of (await listNames(disk, dir)).filter(isOld))
     await new MarkerFile(disk, `${dir}/${name}`, emptyMarker).remove();
   const history = await historyMarker(disk, dir).read();
-  if (history !== undefined && JSON.stringify(history) !== JSON.stringify(noHistory))
-    await writeRepairsNotice(disk, dir);
+  if (history !== undefined && JSON.stringify(history) !== JSON.stringify({ repairs, ownsAlarm: false }))
+    await writeRepairsNotice(disk, dir, repairs);
 }
 
-const noHistory: OldHistory = { repairs: [], ownsAlarm: false };
-
-/** Release 1.4 would take an empty file for a damaged one, and then end an operator's CORRUPT alarm. */
-export function writeRepairsNotice(disk: Disk, dir: string): Promise<void> {
-  return historyMarker(disk, dir).write(noHistory);
+/** The file repeats the record's list in the format of release 1.4, so that the limit also holds after a downgrade. */
+export function writeRepairsNotice(disk: Disk, dir: string, repairs: MemberState["repairs"]): Promise<void> {
+  return historyMarker(disk, dir).write({ repairs, ownsAlarm: false });
 }
 
 function historyMarker(disk: Disk, dir: string): MarkerFile<OldHistory> {

@@ -171,5 +171,5 @@ test("what release 1.4 has noted after a downgrade is added to the record", asyn
   await (await load(disk)).addRepair("by 2.0");
   for (const name of ["REPAIRS", "WAL-REBUILT-3"] as const) await put(disk, name, oldMarkers[name]);
   const { state } = await load(disk);
-  assert.deepEqual([state.repairs.map(({ cause }) => cause), state.rebuilt], [["by 2.0", "earlier"], rebuilt]);
+  assert.deepEqual([state.repairs.map(({ cause }) => cause), state.rebuilt], [["earlier", "by 2.0"], rebuilt]);
 });

@@ -1,6 +1,6 @@
 // A member's state is one record, with one rule for damage: an intact copy suffices, and without one the member does
-// not start. An operator withdraws a part of it by deleting a file whose content does not matter: CONFLICT ends a
-// conflict, and REPAIRS allows further repairs.
+// not start. An operator withdraws a part of it by deleting a file: CONFLICT ends a conflict, and REPAIRS allows
+// further repairs.
 import { dirname } from "node:path";
 import {
   type Clock,
@@ -21,11 +21,16 @@ import {
   repaired,
   writeExchange,
 } from "./exchange.ts";
-import { emptyState, isBinding, isEmpty, type MemberState, type OwnAlarm, type Pending } from "./member-state.ts";
+import {
+  emptyState,
+  isBinding,
+  isEmpty,
+  type MemberState,
+  type OwnAlarm,
+  type Pending,
+  repairsKeptMax,
+} from "./member-state.ts";
 import { mergeOldMarkers, removeOldMarkers, writeRepairsNotice } from "./old-markers.ts";
-
-/** This can exceed the limit on repairs, because a member renews a damaged WAL regardless of it. */
-const repairsKeptMax = 20;
 
 interface RecordPlace {
   readonly disk: Disk;
@@ -109,7 +114,7 @@ export class StateRecord {
       const { state } = this;
       if (isBinding(state)) await guardState(this.#place, true);
       await this.#fileIn(this.dir).write(isEmpty(state) ? undefined : state);
-      await removeOldMarkers(this.#place.disk, this.dir);
+      await removeOldMarkers(this.#place.disk, this.dir, state);
       if (!isBinding(state)) await guardState(this.#place, false);
     });
   }
@@ -166,7 +171,7 @@ export class StateRecord {
 
   async #listRepairsWith(cause: string): Promise<MemberState["repairs"]> {
     const { disk, clock } = this.#place;
-    if (!(await this.#hasRepairsFile())) await writeRepairsNotice(disk, this.dir);
+    if (!(await this.#hasRepairsFile())) await writeRepairsNotice(disk, this.dir, []);
     return [...this.state.repairs, { atMs: clock.wallMs(), cause }].slice(-repairsKeptMax);
   }
 
