@@ -45,6 +45,7 @@ export class Contest {
       this.#name === "/lock" ? library.lock(this.#name, lease) : library.election(this.#name).campaign("", lease);
     await using owner = await acquiring.catch((error: { code?: string }) => {
       if (!world.allows("a write is rejected for lack of space", error.code === "NO_SPACE")) throw error;
+      return undefined;
     });
     await (owner === undefined ? world.pause(100, 500) : this.#hold(route, owner.lost));
   }
