@@ -86,6 +86,21 @@ test("no start rate limit can end the retries of a backup or the restarts of the
   }
 });
 
+test("the recorder's command ends with success unless continuous backup is on, without ExecCondition=", () => {
+  const lines = linesOf("etcd-backup-changes.service");
+  const commands = lines.filter((line) => line.startsWith("Exec"));
+  assert.equal(commands.length, 1);
+  const script = /^ExecStart=\/bin\/sh -c '(.*)'$/.exec(commands[0]!)![1]!;
+  const start = (env: NodeJS.ProcessEnv) => {
+    const args = ["-c", script.replaceAll("$$", "$").replace("exec /usr/bin/etcdctl", "exec /bin/echo")];
+    const { status, stdout } = spawnSync("/bin/sh", args, { env, encoding: "utf8" });
+    return [status, stdout];
+  };
+  assert.deepEqual(start({ ETCD_BACKUP_CONTINUOUS: "yes" }), [0, "backup --follow\n"]);
+  for (const env of [{}, { ETCD_BACKUP_CONTINUOUS: "no" }]) assert.deepEqual(start(env), [0, ""]);
+  assert.ok(lines.includes("Restart=on-failure"));
+});
+
 test("systemd accepts the units", (t) => {
   if (!existsSync("/usr/bin/systemd-analyze"))
     return skipOutsideCi(t, "systemd-analyze is missing: apt-get install systemd");
