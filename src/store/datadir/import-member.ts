@@ -6,10 +6,17 @@ import { type Entry, EntryType } from "../../raft/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
 import type { BoltFile } from "../backend/bolt/index.ts";
 import type { Backend } from "../backend/index.ts";
-import { decodeConfChange, encodeV2State, loadMembership, type MembershipStore } from "../membership/index.ts";
+import {
+  decodeConfChange,
+  encodeV2State,
+  isNewer,
+  isVersionDecided,
+  loadMembership,
+  type MembershipStore,
+} from "../membership/index.ts";
 import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
 import { loadV2Store, unixNs } from "../v2store/index.ts";
-import { readSnapshotMarks, SnapshotFiles } from "../wal/index.ts";
+import { inspectWal, readSnapshotMarks, SnapshotFiles } from "../wal/index.ts";
 import {
   adaptLog,
   type CopiedLog,
@@ -121,7 +128,7 @@ export async function importMember(
   return makeDataDir(to, fill);
 }
 
-/** @throws {Error} unless the directory has a stopped member of upstream etcd */
+/** @throws {Error} unless the directory has a stopped member of upstream etcd 3.4 or later */
 export async function checkImportSource({ from, walDir }: Pick<MemberImport, "from" | "walDir">): Promise<void> {
   const paths = memberPaths(from, walDir);
   if (await isOccupied(paths.store)) throw new Error(`${from} already holds a member of this etcd`);
@@ -132,6 +139,24 @@ export async function checkImportSource({ from, walDir }: Pick<MemberImport, "fr
     throw new Error(`${from} is in use by another process: stop that etcd first`);
   }
   await rejectSecondLog(from, walDir);
+  const version = await findTooOldVersion({ dataDir: from, walDir });
+  if (version !== undefined) {
+    throw new Error(
+      `${from} holds a member of a cluster of version ${version}: upgrade the cluster to upstream's 3.4 first`,
+    );
+  }
+}
+
+/**
+ * Returns the cluster version of a stopped upstream member, such as `3.3.0`, if it is older than 3.4. Those versions
+ * serve the v2 API by default, and the appliance cannot run beside them. A fresh restore of any version is
+ * accepted, as it has neither v2 keys nor running members. This only reads. The import reports an unreadable store.
+ */
+export async function findTooOldVersion({ dataDir, walDir }: MemberLocation): Promise<string | undefined> {
+  const paths = memberPaths(dataDir, walDir);
+  const { version = "" } = (await readUpstreamInfo(paths.upstreamStore).catch(() => undefined)) ?? {};
+  if (!isVersionDecided(version) || !isNewer("3.4.0", version)) return undefined;
+  return (await isStillInFirstTerm(paths).catch(() => false)) ? undefined : version;
 }
 
 /**
@@ -364,6 +389,15 @@ export async function looksJustRestored({ wal, snap }: MemberPaths): Promise<boo
   if (snapshots.length > 0) return snapshots.length === 1 && firstTermSnapshot.test(snapshots[0]!);
   const marks = await readSnapshotMarks(hostDisk(), { dir: wal, clock: new RealClock() }).catch(() => []);
   return marks.at(-1)?.term === firstTerm;
+}
+
+/** Like `isJustRestored`, without a copy of the WAL. */
+async function isStillInFirstTerm(paths: MemberPaths): Promise<boolean> {
+  if (!(await looksJustRestored(paths))) return false;
+  const options = { dir: paths.wal, clock: new RealClock() };
+  const start = (await readSnapshotMarks(hostDisk(), options)).at(-1);
+  if (start === undefined) return false;
+  return (await inspectWal(hostDisk(), { ...options, start })).contents.hardState.term === firstTerm;
 }
 
 async function namesIn(path: string, suffix: string): Promise<string[]> {

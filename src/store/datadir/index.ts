@@ -19,6 +19,7 @@ export { importAsOwner } from "./import-as-owner.ts";
 export {
   checkImportSource,
   describeUpstreamData,
+  findTooOldVersion,
   importAdvice,
   importInPlace,
   importMember,
