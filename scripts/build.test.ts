@@ -30,7 +30,7 @@ async function main() {
   let warnings = 0;
   const log = { debug() {}, info() {}, error() {}, warn() { warnings++; } };
   const notify = new SystemdNotify({
-    clock: new RealClock(), log, pid: process.pid, env: { NOTIFY_SOCKET: "/nowhere" } });
+    clock: new RealClock(), log, env: { NOTIFY_SOCKET: "/nowhere" } });
   notify.ready("up");
   console.log(JSON.stringify({
     value: String(await level.get(Buffer.from("key"))),

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { redactSecrets } from "../../platform/cli/index.ts";
 import { ConfigError, resolveSettings } from "../../platform/config/index.ts";
+import type { ProcessWatchdog } from "../../platform/host/index.ts";
 
 /** First arguments that select a subprogram instead of a member. */
 const subPrograms: readonly (string | undefined)[] = ["gateway", "grpc-proxy"];
@@ -13,8 +14,7 @@ export async function runEtcd(): Promise<number> {
   const argv = redactSecrets();
   if (subPrograms.includes(argv[0])) {
     const { runSubProgram } = await import("./sub-programs.ts");
-    const { nameProcess } = await import("../../platform/host/index.ts");
-    await nameProcess("etcd");
+    await becomeServer();
     // The exit is explicit because a failed start may leave listeners and timers that keep the process alive.
     process.exit(await runSubProgram(argv));
   }
@@ -31,12 +31,11 @@ export async function runEtcd(): Promise<number> {
       process.stdout.write(resolution.text);
       return 0;
     }
-    const { nameProcess } = await import("../../platform/host/index.ts");
-    await nameProcess("etcd");
+    const watchdog = await becomeServer();
     const { isProxy } = await import("./choose-role.ts");
     if (!(await isProxy(resolution.settings))) {
       const { runMember } = await import("../../server/startup/run-member.ts");
-      if ((await runMember(resolution, input)) !== "cluster is full") return untilExit;
+      if ((await runMember(resolution, { environment: input, watchdog })) !== "cluster is full") return untilExit;
     }
     const { runProxy } = await import("./run-proxy.ts");
     await runProxy(resolution);
@@ -46,4 +45,16 @@ export async function runEtcd(): Promise<number> {
     const { reportConfigError } = await import("./config-error.ts");
     return reportConfigError(error, input, isTransient);
   }
+}
+
+/**
+ * The first step of every kind of server. Unless the unit has Type=notify, systemd expects pings from the beginning,
+ * and a start may back off, import data or wait for other members for any length of time.
+ */
+async function becomeServer(): Promise<ProcessWatchdog> {
+  const { nameProcess, RealClock, SystemdNotify } = await import("../../platform/host/index.ts");
+  // The server warns of a missing module itself, once its log is open.
+  const watchdog = new SystemdNotify({ clock: new RealClock(), log: { warn() {} }, env: process.env }).startWatchdog();
+  await nameProcess("etcd");
+  return watchdog;
 }

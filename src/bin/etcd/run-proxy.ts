@@ -89,7 +89,7 @@ async function serve(
   if (ignored.length > 0) {
     logger.warn("settings for members have no effect on a proxy", { settings: ignored });
   }
-  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env });
   notify.status("looking for the cluster");
   const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
   const tls = await openProxyTls(resolution, { clock, metrics: metrics.etcd, logger: log.logger("tls") });
@@ -138,7 +138,6 @@ async function serve(
         tls.stop();
         lock.release();
         logger.info("closed the proxy", { "data-dir": settings.dataDir });
-        notify.close();
         await log.close();
         exitWithSignal(signal);
       })();
@@ -153,10 +152,7 @@ function reportStatus(
   deps: Pick<Environment, "clock" | "logger"> & { readonly proxy: ClusterProxy; readonly notify: SystemdNotify },
 ): Timer {
   const { proxy, notify, clock, logger } = deps;
-  const reportReady = (): void => {
-    notify.ready(statusLine(settings, proxy));
-    notify.startWatchdog(() => true);
-  };
+  const reportReady = (): void => notify.ready(statusLine(settings, proxy));
   const timer = clock.after(readyMsMax, reportReady);
   let hasForwarded = false;
   proxy.onChange(() => {

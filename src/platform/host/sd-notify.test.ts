@@ -15,15 +15,15 @@ function recorder() {
   const warnings: string[] = [];
   const log: Logger = { debug: () => {}, info: () => {}, warn: (msg) => warnings.push(msg), error: () => {} };
   const load = () => ({ sendState: (state: string) => sent.push(state) });
-  return { sent, warnings, log, load, clock: new ManualClock(), pid: 42 };
+  return { sent, warnings, log, load, clock: new ManualClock() };
 }
 
 test("without a service manager nothing is loaded or sent", () => {
   const deps = recorder();
   const load = () => assert.fail("must not load");
-  const notify = new SystemdNotify({ ...deps, load, env: {} });
+  const notify = new SystemdNotify({ ...deps, load, env: { WATCHDOG_USEC: "2000000" } });
   notify.ready("serving");
-  notify.startWatchdog(() => true);
+  notify.startWatchdog();
   assert.equal(deps.clock.pendingTimers, 0);
   assert.deepEqual(deps.warnings, []);
 });
@@ -56,10 +56,10 @@ test("a status reported during the stop does not hide the stop", () => {
 
 test("the watchdog is pinged at half its interval while the process is alive", async () => {
   const deps = recorder();
-  const env = { NOTIFY_SOCKET: "/run/notify", WATCHDOG_USEC: "2000000", WATCHDOG_PID: "42" };
+  const env = { NOTIFY_SOCKET: "/run/notify", WATCHDOG_USEC: "2000000" };
   const notify = new SystemdNotify({ ...deps, env });
   let alive = true;
-  notify.startWatchdog(() => alive);
+  notify.startWatchdog().isAlive = () => alive;
   await deps.clock.advance(2_000);
   assert.equal(deps.sent.length, 3);
   alive = false;
@@ -68,15 +68,19 @@ test("the watchdog is pinged at half its interval while the process is alive", a
   alive = true;
   await deps.clock.advance(1_000);
   assert.equal(deps.sent.length, 4);
-  notify.close();
-  assert.equal(deps.clock.pendingTimers, 0);
 });
 
-test("a watchdog meant for another process is not pinged", () => {
+test("the watchdog is pinged also if the main process is a shell around this one", () => {
   const deps = recorder();
   const env = { NOTIFY_SOCKET: "/run/notify", WATCHDOG_USEC: "2000000", WATCHDOG_PID: "1" };
-  const notify = new SystemdNotify({ ...deps, env });
-  assert.equal(notify.watchdogMs, undefined);
+  new SystemdNotify({ ...deps, env }).startWatchdog();
+  assert.deepEqual(deps.sent, ["WATCHDOG=1"]);
+});
+
+test("a unit without a watchdog gets no pings", () => {
+  const deps = recorder();
+  new SystemdNotify({ ...deps, env: { NOTIFY_SOCKET: "/run/notify" } }).startWatchdog();
+  assert.deepEqual([deps.sent, deps.clock.pendingTimers], [[], 0]);
 });
 
 /** Node has no unix datagrams, so Python listens instead of systemd. It prints what a program has sent. */
@@ -102,11 +106,10 @@ test("systemd's socket receives ready, watchdog and stopping", async (t) => {
   const script = `
     const { SystemdNotify, RealClock } = await import(${JSON.stringify(new URL("index.ts", import.meta.url).href)});
     const notify = new SystemdNotify({
-      clock: new RealClock(), log: console, env: process.env, pid: process.pid });
+      clock: new RealClock(), log: console, env: process.env });
     notify.ready("serving");
-    notify.startWatchdog(() => true);
+    notify.startWatchdog();
     notify.stopping("closing");
-    notify.close();
   `;
   const env = { ...process.env, NOTIFY_SOCKET: path, WATCHDOG_USEC: "60000000" };
   const args = ["-c", listenerScript, path, process.execPath, "--input-type=module", "-e", script];

@@ -1,7 +1,7 @@
 // Messages to systemd, sd_notify(3): lines of NAME=value in one datagram to the socket that $NOTIFY_SOCKET names. Node
 // has no unix datagrams, so the optional native module sd-notify sends them; without it the service must be Type=exec.
 import { createRequire } from "node:module";
-import { type Clock, errorMessage, type Logger, type Timer } from "../base/index.ts";
+import { type Clock, errorMessage, type Logger } from "../base/index.ts";
 
 /** The part of the native module used here. It sends from this process, so systemd sees the right pid. */
 interface NativeNotify {
@@ -15,11 +15,15 @@ const statusCharsMax = 1_000;
 export interface NotifyOptions {
   readonly clock: Clock;
   readonly log: Pick<Logger, "warn">;
-  /** NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID are read from it. */
+  /** NOTIFY_SOCKET and WATCHDOG_USEC are read from it. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  readonly pid: number;
   /** Loads the native module; throws if it is not installed. Only tests pass one. */
   readonly load?: () => NativeNotify;
+}
+
+export interface ProcessWatchdog {
+  /** While this returns false, no ping is sent. Until it is replaced, a running event loop counts as alive. */
+  isAlive: () => boolean;
 }
 
 function loadNative(): NativeNotify {
@@ -37,14 +41,14 @@ function statusLine(text: string): string {
 export class SystemdNotify {
   readonly #native: NativeNotify | undefined;
   readonly #clock: Clock;
-  /** How long systemd waits for a ping, in milliseconds; undefined without a watchdog. */
-  readonly watchdogMs: number | undefined;
-  #pinging: Timer | undefined;
+  /** How long systemd waits for a ping, or 0 without a watchdog. */
+  readonly #watchdogMs: number;
   #isStopping = false;
 
   constructor(options: NotifyOptions) {
     this.#clock = options.clock;
-    const { NOTIFY_SOCKET: socket, WATCHDOG_USEC: usec, WATCHDOG_PID: pid } = options.env;
+    const { NOTIFY_SOCKET: socket, WATCHDOG_USEC: usec } = options.env;
+    this.#watchdogMs = Number(usec) / 1_000 || 0;
     if (socket === undefined || socket === "") return;
     try {
       this.#native = (options.load ?? loadNative)();
@@ -53,11 +57,7 @@ export class SystemdNotify {
         error: errorMessage(error).split("\n")[0],
         remedy: "install libsystemd and reinstall, or set Type=exec in the unit",
       });
-      return;
     }
-    const isForUs = pid === undefined || pid === "" || Number(pid) === options.pid;
-    const watchdogMs = Number(usec) / 1_000;
-    if (isForUs && watchdogMs > 0) this.watchdogMs = watchdogMs;
   }
 
   /** Reports that clients can be served, which makes `systemctl start` return for a Type=notify unit. */
@@ -82,22 +82,18 @@ export class SystemdNotify {
   }
 
   /**
-   * Pings the watchdog at half its interval as long as `isAlive` returns true; otherwise systemd kills the process.
-   * Does nothing if the unit has no WatchdogSec.
+   * Pings the watchdog now, and then at half its interval until the process ends. Does nothing if the unit has no
+   * WatchdogSec=. WATCHDOG_PID is ignored: it may be that of a shell around this process, and NotifyAccess= decides
+   * whose messages count.
    */
-  startWatchdog(isAlive: () => boolean): void {
-    if (this.watchdogMs === undefined || this.#pinging !== undefined) return;
-    const intervalMs = this.watchdogMs / 2;
+  startWatchdog(): ProcessWatchdog {
+    const watchdog = { isAlive: () => true };
     const ping = (): void => {
-      if (isAlive()) this.#send(["WATCHDOG=1"]);
-      this.#pinging = this.#clock.after(intervalMs, ping);
+      if (watchdog.isAlive()) this.#send(["WATCHDOG=1"]);
+      this.#clock.after(this.#watchdogMs / 2, ping);
     };
-    ping();
-  }
-
-  close(): void {
-    this.#pinging?.cancel();
-    this.#pinging = undefined;
+    if (this.#native !== undefined && this.#watchdogMs > 0) ping();
+    return watchdog;
   }
 
   #send(lines: readonly string[]): void {

@@ -146,7 +146,7 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
       logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
-  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env });
   const address = listeners[0]!.url.replace(/^http:\/\//, "");
   logger.info("started gRPC proxy", { address, endpoints: cluster.endpoints });
   limitGarbage();

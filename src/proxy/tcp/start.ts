@@ -61,7 +61,7 @@ async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<v
     // Each client needs two file descriptors, because it also has a connection to an endpoint.
     limiter: limitConnections({ clock, logger }, 2).client,
   });
-  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env });
   const address = listener.url.replace(/^http:\/\//, "");
   const addresses = found.map(formatAddress);
   logger.info("ready to proxy client requests", { address, endpoints: addresses });

@@ -68,7 +68,7 @@ export class FailedStarts {
 
   constructor({ clock, env }: { readonly clock: Clock; readonly env: Environment }) {
     this.#clock = clock;
-    this.#notify = new SystemdNotify({ clock, log: { warn() {} }, env, pid: process.pid });
+    this.#notify = new SystemdNotify({ clock, log: { warn() {} }, env });
     const directory = env.RUNTIME_DIRECTORY;
     this.#path = directory === undefined ? undefined : join(directory, "failed-starts");
   }

@@ -12,9 +12,8 @@ type Phase =
   | { readonly kind: "restarting"; readonly fault: DataFault }
   | { readonly kind: "stopping"; readonly stopped: Promise<void> };
 
-/** What the watchdog and a stop need from a member that has begun to serve. */
+/** What a stop needs from a member that has begun to serve. */
 interface Service {
-  isAlive(): boolean;
   savePeersFile(): Promise<void>;
 }
 
@@ -32,9 +31,6 @@ export class Lifecycle {
   }
 
   readonly isStarting = (): boolean => this.#phase.kind === "starting";
-
-  /** For the watchdog. A start may wait for other members for any length of time. */
-  readonly isAlive = (): boolean => this.#service?.isAlive() ?? true;
 
   served(service: Service): void {
     this.#service = service;

@@ -16,6 +16,7 @@ import {
   Metrics,
   onReloadSignal,
   onStopSignals,
+  type ProcessWatchdog,
   SocketStore,
   SystemdNotify,
   stallCheckMsMax,
@@ -53,13 +54,13 @@ const stopGraceMs = 300;
  */
 export function runMember(
   resolution: RunResolution,
-  environment: UnitEnvironment,
+  { environment, watchdog }: Pick<StartDeps, "environment" | "watchdog">,
 ): Promise<undefined | "cluster is full"> {
   const { settings } = resolution;
   const start = { settings, env: environment.env, caller: "server/startup/run-member.ts" };
   return startServer(start, async ({ clock, log }) => {
     try {
-      await serve(resolution, { clock, log, environment });
+      await serve(resolution, { clock, log, environment, watchdog });
       return undefined;
     } catch (error) {
       // As in etcd, this is for v2 discovery only.
@@ -77,6 +78,7 @@ interface StartDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly environment: UnitEnvironment;
+  readonly watchdog: ProcessWatchdog;
 }
 
 type ProcessParts = Readonly<Awaited<ReturnType<typeof prepareProcess>>>;
@@ -109,13 +111,11 @@ async function prepareProcess(resolution: RunResolution, deps: StartDeps) {
   for (const { message, fields } of ignoredLineWarnings(unitFiles)) {
     logger.warn(message, fields);
   }
-  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env });
   // The service may have been a proxy until this restart.
   if (process.env.LISTEN_FDNAMES) new SocketStore(process.env, logger).releaseUnused();
   const fault = takeInheritedFault();
   const lifecycle = new Lifecycle(clock, log);
-  // After a restart for a repair, systemd still considers this process ready and expects watchdog pings.
-  if (fault !== undefined) notify.startWatchdog(lifecycle.isAlive);
   const metrics = createMetrics(settings);
   const audit = openAuditLog(settings, { log, clock, metrics });
   const limits =
@@ -197,7 +197,6 @@ function handleStops(parts: MemberParts): void {
     tls.stop();
     lock.release();
     logger.info("closed etcd server", { name: settings.name, "data-dir": settings.dataDir });
-    notify.close();
     await log.close();
   };
   onStopSignals({
@@ -277,9 +276,9 @@ async function serveClients(parts: MemberParts): Promise<void> {
     });
   }
   const savePeersFile = maintainPeersFile(settings, { member, clock, logger });
-  lifecycle.served({ isAlive: () => member.status.isAlive, savePeersFile });
+  lifecycle.served({ savePeersFile });
+  parts.watchdog.isAlive = () => member.status.isAlive;
   notify.ready(statusLine(status));
-  notify.startWatchdog(lifecycle.isAlive);
   // packaging/save-bytecode.mjs waits for this, as all code of a start has run by now.
   channel("etcd:ready").publish(undefined);
 }
