@@ -2,7 +2,7 @@
 // that the program has run, for its next starts: see start-program.cjs. Further runs add what they need. Without
 // arguments, etcd starts a member without data until it serves. Nobody can connect to it, and nothing is left behind.
 import { subscribe } from "node:diagnostics_channel";
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fsyncSync, mkdirSync, mkdtempSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 
@@ -24,8 +24,11 @@ function write(filename, bytecode) {
   const unfinished = `${file}.${process.pid}`;
   try {
     mkdirSync(directory, { recursive: true });
-    writeFileSync(unfinished, bytecode);
+    writeFileSync(unfinished, bytecode, { flush: true });
     renameSync(unfinished, file);
+    const descriptor = openSync(directory);
+    fsyncSync(descriptor);
+    closeSync(descriptor);
   } catch {}
 }
 

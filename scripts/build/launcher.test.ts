@@ -4,6 +4,7 @@ import { copyFile, mkdir, readFile, realpath, symlink, writeFile } from "node:fs
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { insertNodeFlags, nodeFlags, nodeVariables, restoreNodeVariables } from "../../src/platform/base/index.ts";
+import { writeBrokenOpensslConfig } from "../../test/support/openssl-config.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { launcher } from "./launcher.ts";
 
@@ -63,6 +64,16 @@ for (const kind of ["build", "npm"] as const) {
     for (const name of nodeVariables) assert.equal(env[name], undefined, name);
     assert.partialDeepStrictEqual(restoreNodeVariables(env), { ...foreign, NODE_NAME: "kept" });
     assert.equal(started([program], { APPLIANCE_NODE_OPTIONS: "--no-warnings" }).env.NODE_OPTIONS, "--no-warnings");
+  });
+
+  test(`the launcher of ${kind} ignores OpenSSL's configuration, and leaves its variables to commands`, async (t) => {
+    const { program, elsewhere } = await install(t, kind);
+    const openssl = await writeBrokenOpensslConfig(elsewhere);
+    assert.match(run([process.execPath, "-e", "0"], openssl).stderr, /OpenSSL configuration error/);
+    // npm's launcher prefers a Node in PATH.
+    for (const PATH of ["/nonexistent", dirname(process.execPath)]) {
+      assert.partialDeepStrictEqual(started([program], { ...openssl, PATH }).env, openssl);
+    }
   });
 }
 

@@ -6,7 +6,7 @@ import { nodeFlags, nodeVariables, savedVariablePrefix } from "../../src/platfor
  * So the server's launcher first starts an empty Node, which takes about 30 ms.
  */
 const jitCheck = `# shellcheck disable=SC3045
-if [ -z "$APPLIANCE_NODE_OPTIONS" ] && [ "$( (ulimit -c 0; "$lib/node" -e 0 </dev/null; echo "$?") 2>/dev/null)" = 133 ]; then
+if [ -z "$APPLIANCE_NODE_OPTIONS" ] && [ "$( (ulimit -c 0; "$lib/node" ${nodeFlags.join(" ")} -e 0 </dev/null; echo "$?") 2>/dev/null)" = 133 ]; then
   echo "Cannot start etcd: Node.js cannot allocate executable memory; set MemoryDenyWriteExecute=no in the unit" >&2
   exit 78
 fi

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
-import { stat, writeFile } from "node:fs/promises";
+import { spawnSync } from "node:child_process";
+import { copyFile, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { nodeFlags } from "../../src/platform/base/index.ts";
 import { freeAddress } from "../../test/support/addresses.ts";
 import { EtcdProcess, loneMemberFlags } from "../../test/support/etcd-process.ts";
 import { ownCommand } from "../../test/support/own-command.ts";
@@ -37,4 +39,33 @@ test("a member's first start uses the bytecode of a whole start, and loads no TL
   assert.ok(size > 1_500_000, `${size} bytes`);
   assert.match(member.log.text, /^loads node:sqlite$/m);
   assert.doesNotMatch(member.log.text, /^loads node:(https|tls)$/m);
+});
+
+test("damaged bytecode is ignored", async (t) => {
+  const built = process.env.APPLIANCE_TEST_BUILD;
+  if (built === undefined) return t.skip("only npm test makes a build for it");
+  const [lib, copy] = [join(built, "lib/etcd"), await temporaryDirectory(t)];
+  for (const name of ["etcd.js", "etcd.code", "package.json"]) await copyFile(join(lib, name), join(copy, name));
+  await mkdir(join(copy, "compile-cache"));
+  await writeFile(join(copy, "observer.mjs"), observer);
+  const cache = `compile-cache/etcd-${process.version}`;
+  const isRejected = async (bytecode: Buffer): Promise<boolean> => {
+    await writeFile(join(copy, cache), bytecode);
+    const args = [...nodeFlags, "--import=./observer.mjs", "etcd.js", "--version"];
+    const { status, stdout, stderr } = spawnSync(join(lib, "node"), args, { cwd: copy, encoding: "utf8" });
+    assert.equal(status, 0, stderr);
+    assert.match(stdout, /^etcd Version: /);
+    return !stderr.includes("bytecode rejected: false");
+  };
+  const intact = await readFile(join(lib, cache));
+  assert.equal(await isRejected(intact), false);
+  const middle = intact.length >> 1;
+  const damaged = {
+    "a page of zeros": Buffer.from(intact).fill(0, middle, middle + 4096),
+    "one bit": Buffer.from(intact).fill(intact[middle]! ^ 1, middle, middle + 1),
+    "the header": Buffer.from(intact).fill(0xff, 0, 32),
+    truncated: intact.subarray(0, middle),
+    empty: Buffer.alloc(0),
+  };
+  for (const [damage, bytecode] of Object.entries(damaged)) assert.ok(await isRejected(bytecode), damage);
 });

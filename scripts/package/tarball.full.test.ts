@@ -9,6 +9,7 @@ import { after, before, test } from "node:test";
 import { freeAddress } from "../../test/support/addresses.ts";
 import { EtcdProcess, loneMemberFlags } from "../../test/support/etcd-process.ts";
 import { getText } from "../../test/support/get-text.ts";
+import { writeBrokenOpensslConfig } from "../../test/support/openssl-config.ts";
 import { architectures, identity } from "./identity.ts";
 import { platformParts } from "./platform-parts.ts";
 import { buildTarball } from "./tarball.ts";
@@ -89,14 +90,15 @@ test("etcdctl creates certificates, and checks settings without an etcd beside i
   assert.ok(readdirSync(place, { recursive: true }).some((name) => /\.(crt|pem)$/.test(String(name))));
 });
 
-test("a member is a normal daemon with all its parts, whatever Node's variables say", async (t) => {
+test("a member is a normal daemon with all its parts, whatever Node's and OpenSSL's settings say", async (t) => {
   const [client, peer] = [await freeAddress(), await freeAddress()];
   const limits = join(directory, "limits.yaml");
   // Large enough to be parsed in a worker thread.
   await writeFile(limits, `${"# comment\n".repeat(10_000)}default:\n  watches: 1000\n`);
   const flags = ["--data-dir", join(directory, "data"), "--limits-file", limits, "--warning-apply-duration=500000µs"];
   const command = [linkAs("etcd-3.7"), ...loneMemberFlags(client, peer), "--console", "--io-threads=1", ...flags];
-  const env = { NODE_OPTIONS: "--require ./agent.js", NODE_DEBUG: "net", TMPDIR: "/nonexistent" };
+  const openssl = await writeBrokenOpensslConfig(directory);
+  const env = { ...openssl, NODE_OPTIONS: "--require ./agent.js", NODE_DEBUG: "net", TMPDIR: "/nonexistent" };
   const member = new EtcdProcess(command, { env });
   t.after(() => member.kill());
   assert.ok(await member.log.shows(/ready to serve client requests/, { withinMs: 60_000 }), member.log.tail);
@@ -106,8 +108,9 @@ test("a member is a normal daemon with all its parts, whatever Node's variables 
   assert.match((await getText(`http://${client}/console/`))?.body ?? "", /<html/);
   const etcdctl = [join(top, "etcdctl"), "--endpoints", client, "--command-timeout=60s", "--dial-timeout=60s"];
   assert.equal(output([...etcdctl, "user", "add", "someone:secret"], env), "User someone created\n");
-  const inherited = output([...etcdctl, "lock", "name", "--", "/bin/sh", "-c", "echo $NODE_OPTIONS $NODE_DEBUG"], env);
-  assert.equal(inherited, "--require ./agent.js net\n");
+  const print = "echo $NODE_OPTIONS $NODE_DEBUG $OPENSSL_CONF";
+  const inherited = output([...etcdctl, "lock", "name", "--", "/bin/sh", "-c", print], env);
+  assert.equal(inherited, `--require ./agent.js net ${openssl.OPENSSL_CONF}\n`);
   assert.match(member.log.text, /started an I\/O thread/);
   assert.doesNotMatch(member.log.text, /I\/O thread crashed/);
   assert.doesNotMatch(member.log.text, /^(NET \d+|Debugger)/m);

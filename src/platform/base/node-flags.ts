@@ -3,6 +3,11 @@ export const nodeFlags: readonly string[] = [
   "--disable-warning=ExperimentalWarning",
   // Upstream ignores SIGUSR1. Node would open its debugger, in which any local account can run code.
   "--disable-sigusr1",
+  // Upstream reads no OpenSSL configuration. Node exits if it cannot parse the host's file or that of OPENSSL_CONF, and
+  // takes providers from it. OPENSSL_MODULES, OPENSSL_ENGINES and OPENSSL_CONF_INCLUDE matter only to such a file.
+  "--openssl-config=/dev/null",
+  // Despite its name, this also gives saved bytecode a checksum. Without one, V8 crashes on a damaged cache.
+  "--verify-snapshot-checksum",
   // A young generation that fits the CPU cache, together with two malloc arenas instead of one per thread, saves 60 to
   // 80 MB of resident memory after a million puts, without costing CPU time.
   "--max-semi-space-size=8",
