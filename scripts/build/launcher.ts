@@ -13,7 +13,8 @@ fi
 `;
 
 /** Until a member is converted, it runs the program that the package has preserved (packaging/keep-upstream). */
-const upstreamCheck = `if [ -e "$lib-upstream/in-use" ] && "$lib/has-upstream-data" "$@"; then
+const upstreamCheck = `if [ -e "$lib-upstream/in-use" ] && [ -z "$APPLIANCE_PRINTS_DATA_DIR" ] &&
+  "$lib/has-upstream-data" "$here/\${self##*/}" "$@"; then
   # The rpm's drop-in empties this variable, and upstream rejects even an empty one beside its flag.
   [ -n "$ETCD_DATA_DIR" ] || unset ETCD_DATA_DIR
   exec "$lib-upstream/etcd" "$@"

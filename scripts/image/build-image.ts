@@ -16,7 +16,7 @@ const repository = "etcd-appliance";
 
 /** Package files that are only needed for systemd and package upgrades. */
 const leftOut =
-  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-upstream-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
+  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-upstream-data|make-compile-cache|own-data|save-bytecode\.mjs)$)/;
 
 const isInImage = ({ path }: Entry): boolean => /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
 

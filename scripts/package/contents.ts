@@ -34,7 +34,6 @@ export const installedScripts: readonly string[] = [
   "own-data",
   "prepare-host",
   "restore-files",
-  "say-restart",
 ];
 const notify = "node_modules/sd-notify/notify.node";
 const licenses = "THIRD-PARTY-LICENSES";

@@ -64,9 +64,10 @@ async function finalizeDirectories(directory: string, epoch: number): Promise<vo
 export async function readInstallScript(path: string): Promise<string> {
   const read = (name: string): Promise<string> => readFile(join(root, "packaging", name), "utf8");
   let text = await read(path);
-  for (const name of ["keep-upstream", "drop-upstream"]) {
+  for (const name of ["own-units", "keep-upstream", "drop-upstream"]) {
     const part = await read(name);
-    text = text.replace(`# @${name}@\n`, () => (path.startsWith("rpm/") ? part.replaceAll("%", "%%") : part));
+    text = text.replaceAll(`# @${name}@\n`, () => (path.startsWith("rpm/") ? part.replaceAll("%", "%%") : part));
   }
-  return text;
+  const units = (await readdir(join(root, "systemd"))).filter((name) => /\.(service|timer)$/.test(name));
+  return text.replaceAll("@units@", units.sort().join(" "));
 }

@@ -3,13 +3,14 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { root } from "./identity.ts";
 
 interface Start {
   readonly args?: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
-  readonly yaml?: string;
+  readonly yaml?: string | Buffer;
 }
 
 async function expectUpstream(t: TestContext, expected: boolean, starts: readonly Start[]): Promise<void> {
@@ -23,7 +24,10 @@ async function expectUpstream(t: TestContext, expected: boolean, starts: readonl
     const { args = [], env = {}, yaml } = start;
     if (yaml !== undefined) writeFileSync(join(cwd, "conf"), yaml);
     const all = yaml === undefined ? args : [...args, "--config-file", "conf"];
-    const { status, stderr } = spawnSync(join(root, "packaging/has-upstream-data"), all, { cwd, env });
+    const { status, stderr } = spawnSync(join(root, "packaging/has-upstream-data"), [...ownCommand("etcd"), ...all], {
+      cwd,
+      env,
+    });
     assert.deepEqual([status, `${stderr}`], [expected ? 0 : 1, ""], JSON.stringify(start));
   }
 }
@@ -39,6 +43,15 @@ test("upstream runs on its data, however the settings name it", (t) =>
     { yaml: "\uFEFFdata-dir : two words \r\n#data-dir: own\r\n" },
     { yaml: "data-dir: 'up' # or, data-dir: own\n" },
     { yaml: 'name: "m1"\ndata-dir:\ndiscovery-srv-name: x\n' },
+    ...["data-dir:\n  up", "data-dir: >-\n  up", "data-dir: &a up", "data-dir: !!str up", "Data-Dir: up"].map(
+      (yaml) => ({
+        yaml,
+      }),
+    ),
+    { yaml: "name: x\rdata-dir: up\r" },
+    { yaml: Buffer.from("\uFEFFdata-dir: up\n", "utf16le") },
+    // Upstream may accept a value that the appliance rejects.
+    { env: { ETCD_DATA_DIR: "up", ETCD_LOG_LEVEL: "unusual" } },
     { yaml: '{"name":"x","data-dir":"up","wal-dir":""}' },
   ]));
 

@@ -191,7 +191,7 @@ test("an rpm has the same programs, and requires their libraries", async (t) => 
   assert.ok(!lines.some((line) => /^\/usr\/(bin|lib\/systemd\/system) /.test(line)));
   assert.equal(capture("rpm", ...database, "-qp", "--qf", "%{ARCH} %{EPOCH} %{NAME}", path), "aarch64 99 etcd");
   assert.equal(capture("rpm", ...database, "-qpc", path), "/etc/etcd/backup.conf\n/etc/etcd/etcd.conf\n");
-  assert.match(capture("rpm", ...database, "-qp", "--scripts", path), /import-upstream-data --quiet/);
+  assert.match(capture("rpm", ...database, "-qp", "--scripts", path), /import-data --installing/);
 });
 
 test("licences name the runtime of the package's architecture", async () => {
@@ -206,9 +206,9 @@ test("shell scripts are plain sh", (t) => {
     ...readdirSync(join(root, "packaging/deb"))
       .filter((name) => name !== "lintian-overrides")
       .map((name) => join(root, "packaging/deb", name)),
-    ...[...installedScripts, "keep-upstream", "drop-upstream"].map((name) => join(root, "packaging", name)),
+    ...installedScripts.map((name) => join(root, "packaging", name)),
   ];
-  assert.equal(scripts.length, 13);
+  assert.equal(scripts.length, 10);
   const recipe = readFileSync(join(root, "packaging/rpm/etcd.spec.in"), "utf8");
   const scriptlets = [...recipe.matchAll(/^%(pre|post|posttrans|preun|postun)\n(.*?)^(?=%)/gms)];
   assert.equal(scriptlets.length, 5);

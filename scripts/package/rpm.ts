@@ -12,7 +12,7 @@ const payloads = { xz: "w6.xzdio", none: "w.ufdio" } as const;
 
 /** Directories that belong to the package, unlike the system's directories that it only puts files into. */
 const ownDirectories = [
-  "/etc/etcd",
+  // Not /etc/etcd: rpm would change the mode and the owner of an existing one, which may protect keys.
   "/usr/lib/etcd",
   "/usr/share/etcd",
   `/usr/share/doc/${identity.rpmName}`,

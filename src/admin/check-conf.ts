@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { type Finding, nodeFlags } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
 import type { Environment } from "./run-child.ts";
-import { findUnitName, listInstanceVariables } from "./unit-name.ts";
+import { checkedUnitVariable, findUnitName, isUnitFile, listInstanceVariables } from "./unit-name.ts";
 
 export interface CheckResult {
   readonly startable: boolean;
@@ -64,6 +64,7 @@ export async function checkConf(
 
 /** Checks the service that reads this settings file, or else the file alone. @throws {AdminError} */
 export function checkMachine(settingsFile: string, env: Environment): Promise<CheckResult> {
+  if (isUnitFile(settingsFile)) return checkConf([], { ...env, [checkedUnitVariable]: findUnitName(settingsFile) });
   return checkConf(findUnitName(settingsFile) === "etcd" ? [] : ["--config-file", settingsFile], env);
 }
 

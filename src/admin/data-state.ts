@@ -8,7 +8,7 @@ import {
 import { AdminError } from "./error.ts";
 
 /** "unfinished" is an interrupted import or restore. The next start completes it, or says what to do. */
-type DataState = "empty" | "proxy" | "member" | "unfinished" | "upstream" | "upstream in use";
+export type DataState = "empty" | "proxy" | "member" | "unfinished" | "upstream" | "upstream in use";
 
 export async function inspectData({ dataDir }: MemberLocation): Promise<DataState> {
   const { holds, notice } = await inspectDataDir(dataDir).catch(({ message }: Error) =>

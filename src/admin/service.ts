@@ -14,7 +14,7 @@ import { WaitNotes } from "./waiting.ts";
 const statusIntervalMs = 2_000;
 
 export interface Service {
-  /** The name of the unit, which is `etcd` or `etcd@NAME`. */
+  /** The name of the unit, without `.service`. */
   readonly name: string;
   isFailed(): Promise<boolean>;
   /** Resolves when the service has stopped. @throws {Error} */
@@ -62,18 +62,25 @@ export async function showUnit(unit: string, properties: readonly string[]): Pro
   return (await systemctl(["show", `--property=${properties.join()}`, unit])).stdout.split("\n");
 }
 
+/** Like `showUnit`, for every service that is installed or loaded. */
+export async function showServices(properties: readonly string[]): Promise<string[][]> {
+  const lists = ["list-unit-files", "list-units"].map((verb) => systemctl([verb, "--type=service", "--all", "--full"]));
+  const listed = (await Promise.all(lists)).flatMap(({ stdout }) => stdout.match(/^\W*\S*[^@\s]\.service /gm) ?? []);
+  const names = new Set(listed.map((line) => line.trim().split(/\s/).at(-1)!));
+  if (names.size === 0) return [];
+  const { stdout } = await systemctl(["show", `--property=${properties.join()}`, "--", ...names]);
+  return stdout.split("\n\n").map((block) => block.split("\n"));
+}
+
 const unitProperties = `
   Environment EnvironmentFiles UnsetEnvironment ExecStart NeedDaemonReload UnitFileState ActiveState MainPID
-  User Group SupplementaryGroups DynamicUser WorkingDirectory RootDirectory RootImage
+  FragmentPath DropInPaths User Group SupplementaryGroups DynamicUser WorkingDirectory RootDirectory RootImage
   ProtectSystem ProtectHome PrivateTmp ReadWritePaths StateDirectory LogsDirectory ConfigurationDirectory
   MemoryDenyWriteExecute SystemCallFilter SystemCallErrorNumber
 `.match(/\w+/g)!;
 
 /** systemd 239 prints this in place of a variable whose value has a space. */
 export const unprintable = "[unprintable]";
-
-/** Makes `etcd --check-config` examine this unit in place of etcd.service. Only the conversion sets it. */
-export const checkedUnitVariable = "APPLIANCE_CHECKED_UNIT";
 
 /** The unit with its drop-ins. Undefined if systemd cannot be queried, or has no such unit. */
 export async function readUnit(name: string): Promise<ServiceUnit | undefined> {

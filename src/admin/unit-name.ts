@@ -2,8 +2,17 @@
 import { basename, dirname } from "node:path";
 import { serviceFiles } from "../platform/config/index.ts";
 
+/** Makes `etcd --check-config` examine this unit in place of etcd.service. Only etcdctl sets it. */
+export const checkedUnitVariable = "APPLIANCE_CHECKED_UNIT";
+
+/** A unit of any name can stand in place of a settings file, since its settings may have no file. */
+export function isUnitFile(file: string): boolean {
+  return file.endsWith(".service");
+}
+
 /** The service that reads a settings file; undefined for a file that none of the installed units reads. */
 export function findUnitName(file: string): string | undefined {
+  if (isUnitFile(file)) return basename(file, ".service");
   if (serviceFiles.includes(file)) return "etcd";
   const isInstance = dirname(file) === dirname(serviceFiles[0]!) && file.endsWith(".conf");
   return isInstance ? `etcd@${basename(file, ".conf")}` : undefined;

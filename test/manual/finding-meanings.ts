@@ -97,6 +97,7 @@ export const doctorMeanings = {
     cases: { "": { unit: "etcd-backup" } },
     see: "[A backup fails](errors.md#a-backup-fails)",
   },
+  "backup-unit-hidden": "The operator's unit in `path` has the name of a packaged backup unit",
   "backup-unreadable": {
     meaning: "The backups that `setting` selects cannot be read (`reason`)",
     cases: { "": { setting: "--backup" } },
@@ -267,6 +268,10 @@ export const doctorMeanings = {
   "service-status": {
     meaning: "The `status` line of this machine's `unit`; shown if there is a fault",
     cases: { "": { unit: "etcd" } },
+  },
+  "service-unit-hidden": {
+    meaning: "The unit in `path` runs the member instead of the packaged one",
+    see: "[Adopt the packaged unit](installations.md#adopt-the-packaged-unit)",
   },
   "setting-differs": {
     meaning: "`setting` is `value`, but `peerValue` on `peer`",

@@ -2,10 +2,11 @@
 
 import { dirname, join, resolve } from "node:path";
 import { isWildcard } from "../../platform/address/index.ts";
-import type { EtcdUrl, RunResolution, Settings } from "../../platform/config/index.ts";
+import { type EtcdUrl, type RunResolution, type Settings, serviceFiles } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
 import { MachineConfig } from "../settings/machine-config.ts";
+import { isUnitFile } from "../unit-name.ts";
 import { filesIn, type HolderFiles } from "./holder-files.ts";
 import { memberSan } from "./signing.ts";
 
@@ -35,7 +36,7 @@ export function withLoopbackHosts(hosts: readonly string[]): readonly string[] {
 
 /** The directory for certificates beside a settings file, the same on all machines. */
 export function certificateDirectory(settingsFile: string): string {
-  return join(dirname(resolve(settingsFile)), "pki");
+  return join(dirname(isUnitFile(settingsFile) ? serviceFiles[0]! : resolve(settingsFile)), "pki");
 }
 
 /** Returns the settings that make a member use these files and require certificates from clients and peers. */
@@ -55,7 +56,7 @@ export function tlsSettings({ pairs, caBundle, revoked }: HolderFiles, renews: b
 /** Undefined if the file does not exist, or is for a proxy. @throws {AdminError} for invalid settings */
 export async function readHostSettings(file: string): Promise<HostSettings | undefined> {
   const config = await MachineConfig.read(file);
-  if (!config.isSetUp && !(await pathExists(file))) return undefined;
+  if (!config.isSetUp && !isUnitFile(file) && !(await pathExists(file))) return undefined;
   const settings = await readMemberSettings(config);
   return settings.proxy === "off" ? describeHost(settings, certificateDirectory(file)) : undefined;
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replaceProgram } from "./drop-ins.ts";
-import { listServiceLines } from "./future-unit.ts";
+import { listServiceLines } from "./trial-unit.ts";
 
 test("only the program changes in the last ExecStart=", () => {
   const replace = (text: string) =>
-    replaceProgram(listServiceLines(`[Service]\n${text}`), { from: "/opt/etcd", to: "/usr/bin/etcd" })[1];
+    replaceProgram(listServiceLines(`[Service]\n${text}`, "etcd"), { from: "/opt/etcd", to: "/usr/bin/etcd" })[1];
   const cases = [
     ["ExecStart=-/opt/etcd --data-dir /opt/etcd\n", "-/usr/bin/etcd --data-dir /opt/etcd"],
     [

@@ -5,10 +5,11 @@ import { dirname, join } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
 import { makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
+import { findHiddenUnits } from "../hidden-units.ts";
 import { readUnit, runSystemctl } from "../service.ts";
 import type { MachineConfig } from "../settings/machine-config.ts";
 import { inspectProgram } from "../settings/program.ts";
-import { readFutureLines } from "./future-unit.ts";
+import { listUnitFiles, readServiceLines } from "./trial-unit.ts";
 
 export interface DropIn {
   readonly path: string;
@@ -17,20 +18,14 @@ export interface DropIn {
   readonly loosening: readonly string[];
 }
 
-/** For each finding of `etcd --check-config`, the line that fixes it. */
-const sandboxFixes: Readonly<Record<string, (finding: Finding) => string>> = {
-  "sandbox-forbids-jit": () => "MemoryDenyWriteExecute=no",
-  "sandbox-kills": () => "SystemCallErrorNumber=EPERM",
-  "sandbox-hides": ({ params }) => String(params!.line),
-  "sandbox-read-only": ({ about, params }) => {
-    // A log file may be rotated, so it needs its directory.
-    const path = about.endsWith("-dir") ? params!.path : dirname(String(params!.path));
-    return `ReadWritePaths=${JSON.stringify(path).replaceAll("%", "%%")}`;
-  },
+/** What Node.js cannot run without, by the finding of `etcd --check-config`. */
+const sandboxFixes: Readonly<Record<string, string>> = {
+  "sandbox-forbids-jit": "MemoryDenyWriteExecute=no",
+  "sandbox-kills": "SystemCallErrorNumber=EPERM",
 };
 
 export function isFixedByDropIn({ code = "" }: Finding): boolean {
-  return code in sandboxFixes || code === "unit-program-differs" || code === "unit-directory-linked";
+  return code in sandboxFixes || code === "unit-program-differs";
 }
 
 /** Drop-ins apply in the order of their names, and this one has to follow the override.conf of `systemctl edit`. */
@@ -38,20 +33,27 @@ export function dropInPath(unit: string): string {
   return `/etc/systemd/system/${unit}.service.d/zz-appliance.conf`;
 }
 
+interface DropInNeeds {
+  readonly unit: string;
+  readonly findings: readonly Finding[];
+  readonly closedApis: readonly string[];
+}
+
 /** @throws {AdminError} */
 export async function planDropIns(
   config: MachineConfig,
-  { findings, closedApis }: { readonly findings: readonly Finding[]; readonly closedApis: readonly string[] },
+  { unit, findings, closedApis }: DropInNeeds,
 ): Promise<DropIn[]> {
-  const loosening = [...new Set(findings.flatMap((finding) => sandboxFixes[finding.code!]?.(finding) ?? []))];
+  const loosening = findings.flatMap(({ code = "" }) => sandboxFixes[code] ?? []);
   const command = findings.some(({ code }) => code === "unit-program-differs")
-    ? replaceProgram(await readFutureLines(), { from: config.unit.program!, to: await findOwnProgram() })
+    ? replaceProgram(await readServiceLines(listUnitFiles(config), unit), {
+        from: config.unit.program!,
+        to: await findOwnProgram(),
+      })
     : [];
-  const links = findings
-    .filter(({ code }) => code === "unit-directory-linked")
-    .flatMap(({ params }) => [`${params!.property}=`, `ReadWritePaths=${params!.path}`]);
-  const member = { path: dropInPath("etcd"), lines: [...command, ...links, ...closedApis, ...loosening], loosening };
-  return [member, ...(await planBackupAccount(config))].filter(({ lines }) => lines.length > 0);
+  const member = { path: dropInPath(unit), lines: [...command, ...closedApis, ...loosening], loosening };
+  const backups = unit === "etcd" ? await planBackupAccount(config) : [];
+  return [member, ...backups].filter(({ lines }) => lines.length > 0);
 }
 
 /**
@@ -82,11 +84,16 @@ async function planBackupAccount({ unit: { properties } }: MachineConfig): Promi
   // Root has no capabilities in these units, but the member may rely on reading the files of other users.
   const capability = user === "root" ? ["CapabilityBoundingSet=CAP_DAC_READ_SEARCH"] : [];
   const lines = [`User=${user}`, `Group=${properties?.get("Group") ?? ""}`, ...capability];
-  if (user === "etcd" || (await readUnit("etcd-backup-changes"))?.properties?.get("User") !== "etcd") return [];
-  return ["etcd-backup", "etcd-backup-changes"].map((unit) => ({ path: dropInPath(unit), lines, loosening: lines }));
+  const hidden = await findHiddenUnits();
+  const dropIns: DropIn[] = [];
+  for (const unit of user === "etcd" ? [] : ["etcd-backup", "etcd-backup-changes"]) {
+    if (hidden.has(`${unit}.service`) || (await readUnit(unit))?.properties?.get("User") !== "etcd") continue;
+    dropIns.push({ path: dropInPath(unit), lines, loosening: lines });
+  }
+  return dropIns;
 }
 
-/** @returns a function that restores the former files */
+/** Writes all or none. @returns a function that restores the former files */
 export async function writeDropIns(dropIns: readonly DropIn[]): Promise<() => Promise<void>> {
   const former = await Promise.all(dropIns.map(({ path }) => readFile(path, "utf8").catch(() => "")));
   const write = async (texts: readonly string[]): Promise<void> => {
@@ -97,6 +104,10 @@ export async function writeDropIns(dropIns: readonly DropIn[]): Promise<() => Pr
     await runSystemctl(["daemon-reload"]);
   };
   const title = "# Written by etcdctl cluster convert.";
-  await write(dropIns.map(({ lines }, at) => `${[former[at] || title, "[Service]", ...lines].join("\n")}\n`));
+  const texts = dropIns.map(({ lines }, at) => `${[former[at] || title, "[Service]", ...lines].join("\n")}\n`);
+  await write(texts).catch(async (error: unknown) => {
+    await write(former).catch(() => undefined);
+    throw error;
+  });
   return () => write(former);
 }

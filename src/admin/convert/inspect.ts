@@ -17,6 +17,11 @@ export function isUncertain({ code = "" }: Finding): boolean {
   return /^(unit-settings-computed|unit-not-reloaded|settings-file-missing|data-dir-(conflict|doubtful))$/.test(code);
 }
 
+/** Whether the finding infers from the unit that its sandbox denies a path. A running upstream disproves that. */
+export function isAboutPaths({ code }: Finding): boolean {
+  return code === "sandbox-hides" || code === "sandbox-read-only";
+}
+
 /** @throws {AdminError} if there is any */
 export function rejectFindings(findings: readonly Finding[]): void {
   if (findings.length === 0) return;

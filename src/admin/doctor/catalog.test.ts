@@ -18,6 +18,7 @@ const codes = `
   versions-ok voters-even voters-ok voters-single voters-too-many wal-fsync-ok wal-fsync-slow
   recorder-behind recorder-copy-failed recorder-current recorder-stopped client-memory-high cpu-wait-high
   admin-locked-out cluster-differs proxy-cluster-differs role-differs settings-unreadable
+  backup-unit-hidden service-unit-hidden
 `;
 
 test("finding codes are stable", () => {

@@ -133,6 +133,16 @@ export const doctorCatalog = {
     text: `its status line is: ${p.status}`,
     remedy: `see journalctl -u ${p.unit}`,
   }),
+  "service-unit-hidden": (p: { path: string }) => ({
+    severity: "note",
+    text: `${p.path} is in effect instead of the packaged unit, which has a watchdog and a sandbox`,
+    remedy: "to adopt the packaged unit, see the manual's reference/installations.md",
+  }),
+  "backup-unit-hidden": (p: { path: string }) => ({
+    severity: "warning",
+    text: `${p.path} hides the packaged unit of that name, so the appliance's backups do not work as described`,
+    remedy: "to use them, disable that unit, give it another name, and enable it again",
+  }),
   "settings-unchecked": () => ({
     severity: "note",
     text: "the settings could not be checked",

@@ -8,6 +8,7 @@ import { describeBackup, isSnapshotName, listBackups, parseBackups, readDoubt } 
 import { clockErrorMsMax } from "../backup/limits.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
 import { describeUncopied, readCopyFailure } from "../backup/state-files.ts";
+import { findHiddenUnits } from "../hidden-units.ts";
 import { finding } from "./catalog.ts";
 
 const hourMs = 3_600 * 1_000;
@@ -28,8 +29,9 @@ export async function examineBackups(
   now: Date,
 ): Promise<Finding[]> {
   const timerLink = `/etc/systemd/system/timers.target.wants/etcd-backup${findInstance(serviceDirectory)}.timer`;
+  const isEnabled = async () => (await statIfExists(timerLink)) && !(await findHiddenUnits()).has("etcd-backup.timer");
   try {
-    const isExpected = path !== "" || (await statIfExists(serviceDirectory)) || (await statIfExists(timerLink));
+    const isExpected = path !== "" || (await statIfExists(serviceDirectory)) || (await isEnabled());
     if (isExpected) return await examinePath(path || serviceDirectory, now);
   } catch (error) {
     return [finding("backup-unreadable", about, { reason: errorMessage(error), setting })];

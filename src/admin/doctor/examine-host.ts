@@ -21,8 +21,9 @@ import { AdminError } from "../error.ts";
 import { getPeerTls, localPeerUrls, queryPeerState } from "../peer-queries.ts";
 import type { Environment } from "../run-child.ts";
 import { showUnit } from "../service.ts";
-import { findUnitName } from "../unit-name.ts";
+import { findUnitName, isUnitFile } from "../unit-name.ts";
 import { finding } from "./catalog.ts";
+import { examineUnits } from "./examine-units.ts";
 import { type ClusterFacts, isRunning } from "./facts.ts";
 
 export interface LocalHost {
@@ -40,7 +41,7 @@ function isReadable(path: string): Promise<boolean> {
 
 /** Undefined if the settings file does not exist. */
 export async function readLocalHost(file: string, env: Environment): Promise<LocalHost | undefined> {
-  if (!(await pathExists(file).catch(() => true))) return undefined;
+  if (!isUnitFile(file) && !(await pathExists(file).catch(() => true))) return undefined;
   try {
     return { file, env, settings: await readMemberSettings(file) };
   } catch (error) {
@@ -65,7 +66,8 @@ export async function examineHost(
   host: LocalHost,
   { facts, remote }: { readonly facts: ClusterFacts; readonly remote: readonly Finding[] },
 ): Promise<Finding[]> {
-  return [...(await examineRestart(host, facts)), ...(await examineStatusLine(host, remote))];
+  const units = findUnitName(host.file) === undefined ? [] : await examineUnits();
+  return [...(await examineRestart(host, facts)), ...(await examineStatusLine(host, remote)), ...units];
 }
 
 /** The status line also has the causes that a server does not tell its clients, or cannot before it serves them. */

@@ -1,4 +1,5 @@
 // Finds a restore point in this machine's backups. The backup service's settings file is next to the member's.
+
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import {
@@ -21,6 +22,7 @@ import {
   type Environment,
   parseCopySettings,
 } from "../backup/settings.ts";
+import { isUnitFile } from "../unit-name.ts";
 
 /** Where to look for backups. */
 export interface BackupLookup {
@@ -126,7 +128,7 @@ async function fetchCopies(
 
 /** `/etc/etcd/backup.conf`, or `/etc/etcd/NAME-backup.conf` for etcd@NAME. */
 function findServiceFile(memberFile: string): string {
-  return serviceFiles.includes(memberFile)
+  return serviceFiles.includes(memberFile) || isUnitFile(memberFile)
     ? join(dirname(serviceFiles[0]!), "backup.conf")
     : `${memberFile.replace(/\.conf$/, "")}-backup.conf`;
 }
@@ -143,6 +145,6 @@ async function serviceSettings(name: string, { onWarning }: BackupLookup): Promi
 }
 
 function defaultFor(memberFile: string): string {
-  if (serviceFiles.includes(memberFile)) return backupDirectoryDefault;
+  if (serviceFiles.includes(memberFile) || isUnitFile(memberFile)) return backupDirectoryDefault;
   return join(dirname(backupDirectoryDefault), basename(memberFile, ".conf"));
 }

@@ -22,7 +22,7 @@ import { type Account, findUnitAccount, isRoot, pathExists, resolveAccount } fro
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, ioFailure } from "../error.ts";
 import { readUnit, unprintable } from "../service.ts";
-import { findUnitName, listInstanceVariables } from "../unit-name.ts";
+import { findUnitName, isUnitFile, listInstanceVariables } from "../unit-name.ts";
 import { writeConf } from "./conf-file.ts";
 import { type ConfValues, editConf, parseConf } from "./edit-conf.ts";
 import { shippedConf } from "./shipped-conf.ts";
@@ -291,9 +291,10 @@ export class MachineConfig {
 /** A file that no unit reads is passed to etcd with --config-file. */
 async function findUnit(file: string): Promise<FoundUnit> {
   const name = findUnitName(file);
-  const hasYaml = isYaml(await loadFile(file));
+  const hasYaml = !isUnitFile(file) && isYaml(await loadFile(file));
   const unit = name === undefined || (hasYaml && name !== "etcd") ? undefined : await readUnit(name);
   if (unit !== undefined) return unit;
+  if (isUnitFile(file)) throw new AdminError(`systemd has no unit ${name}.service, or cannot be queried`);
   if (name === "etcd" && !hasYaml) {
     const hiddenAt = "/etc/systemd/system/etcd.service";
     const isHidden = !isRoot() && (await pathExists("/run/systemd/system")) && (await pathExists(hiddenAt));

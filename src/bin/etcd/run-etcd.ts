@@ -1,7 +1,7 @@
 // Resolves the settings, and starts a member or a proxy. All other code is imported only when it is needed.
 import { readFile } from "node:fs/promises";
 import { redactSecrets } from "../../platform/cli/index.ts";
-import { ConfigError, resolveSettings } from "../../platform/config/index.ts";
+import { ConfigError, resolveSettings, resolveUpstreamDataDir } from "../../platform/config/index.ts";
 import type { ProcessWatchdog } from "../../platform/host/index.ts";
 
 /** First arguments that select a subprogram instead of a member. */
@@ -12,13 +12,18 @@ const untilExit = new Promise<never>(() => undefined);
 /** Resolves with the exit code, unless a server runs: that exits the process itself. */
 export async function runEtcd(): Promise<number> {
   const argv = redactSecrets();
+  const input = { argv, env: process.env, readFile };
+  // Only packaging/has-upstream-data sets this.
+  if (process.env.APPLIANCE_PRINTS_DATA_DIR) {
+    if (!subPrograms.includes(argv[0])) process.stdout.write((await resolveUpstreamDataDir(input)) ?? "");
+    return 0;
+  }
   if (subPrograms.includes(argv[0])) {
     const { runSubProgram } = await import("./sub-programs.ts");
     await becomeServer();
     // The exit is explicit because a failed start may leave listeners and timers that keep the process alive.
     process.exit(await runSubProgram(argv));
   }
-  const input = { argv, env: process.env, readFile };
   let isTransient = false;
   try {
     const resolution = await resolveSettings(input);

@@ -64,6 +64,24 @@ export async function resolveSettings(input: SettingsInput): Promise<Resolution>
   return resolution;
 }
 
+/**
+ * The data directory that upstream etcd would use. Other settings are not validated, since upstream may accept them.
+ * @returns undefined if the settings start no member, or request an import
+ * @throws {ConfigError} if a source cannot be read
+ */
+export async function resolveUpstreamDataDir(input: SettingsInput): Promise<string | undefined> {
+  const commandLine = readCommandLine(input.argv);
+  if (commandLine.kind === "help" || parseCheckForm(commandLine) !== "off") return undefined;
+  const sources = await readSources(commandLine, input);
+  const all = collectGivens(sources);
+  const switches = ["printVersion", "importUpstreamData"].map((name) => all.findLast((one) => one.setting === name));
+  if (switches.some((given) => given !== undefined && parseGiven(given) === true)) return undefined;
+  // With a configuration file, upstream ignores all flags and variables.
+  const givens = sources.file === nothing ? all : sources.file.givens;
+  const read = (name: string) => givens.findLast(({ setting }) => setting === name)?.text;
+  return read("dataDir") || `${read("name") || "default"}.etcd`;
+}
+
 function parseCheckForm({ givens }: ParsedSource): CheckForm {
   const given = givens.findLast(({ setting }) => setting === "checkConfig");
   if (given === undefined) return "off";

@@ -2,8 +2,9 @@
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { checkedUnitVariable, readUnit } from "../../admin/service.ts";
+import { readUnit } from "../../admin/service.ts";
 import { MachineConfig } from "../../admin/settings/machine-config.ts";
+import { checkedUnitVariable } from "../../admin/unit-name.ts";
 import { lookupHost } from "../../platform/address/index.ts";
 import { errorMessage, type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {

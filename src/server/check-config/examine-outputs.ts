@@ -1,5 +1,5 @@
 // Whether the log and the audit log can be opened. No file is created.
-import { readlink, stat } from "node:fs/promises";
+import { readdir, readlink, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
@@ -12,7 +12,7 @@ interface Environment {
   readonly isService: boolean;
 }
 
-/** systemd creates these for the service. */
+/** systemd creates these for the service, or gives them to its account. */
 const serviceDirectories: readonly string[] = ["/var/log/etcd", "/var/lib/etcd"];
 
 export async function examineOutputs(settings: Settings, environment: Environment): Promise<Finding[]> {
@@ -48,8 +48,9 @@ async function findOutputError(
   if (target !== undefined)
     return findOutputError(resolve(dirname(path), target), { ...options, createsDirectory: false });
   for (let parent = dirname(resolve(path)); ; parent = dirname(parent)) {
+    const isUnused = async () => (await readdir(parent).catch(() => [])).every((name) => name === "lost+found");
+    if (isService && serviceDirectories.includes(parent) && (await isUnused())) return undefined;
     if (await stat(parent).catch(() => undefined)) return findAccessError(account, parent, ["write", "enter"]);
-    if (isService && serviceDirectories.includes(parent)) return undefined;
     if (!createsDirectory || (await readlink(parent).catch(() => undefined))) return `${parent} does not exist`;
   }
 }

@@ -38,7 +38,7 @@ import {
 } from "./layout/index.ts";
 import { exists, makeDataDir } from "./new-directory.ts";
 import { writeOrigin } from "./origin.ts";
-import { replaceMember } from "./replace-member.ts";
+import { type ReplacedMember, replaceMember } from "./replace-member.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
 import { checkSameStore, openStoreFile, type StoreFile, type VerifiedStore } from "./store-file.ts";
 import { checkV2BackupOrigin, isV2BackupStore } from "./v2-backup.ts";
@@ -444,7 +444,7 @@ type InPlaceImport = MemberLocation & Pick<MemberImport, "onlyJustRestored" | "o
 export async function importInPlace(
   options: InPlaceImport,
   tools: MemberTools,
-): Promise<{ readonly moved: MovedMember; readonly keptAt: readonly string[] }> {
+): Promise<ReplacedMember & { readonly moved: MovedMember }> {
   const { dataDir } = options;
   const to = join(await findStoreDisk(dataDir), importedName);
   // The remains of an interrupted import are not reused, because the upstream member may have run since.
@@ -452,8 +452,7 @@ export async function importInPlace(
   try {
     const moved = await importMember({ ...options, from: dataDir, walDir: separateWalDir(options), to }, tools);
     const time = new Date(tools.clock.wallMs()).toISOString().replaceAll(":", "").slice(0, 17);
-    const { keptAt } = await replaceMember(options, { built: to, label: `official-${time}Z` });
-    return { moved, keptAt };
+    return { moved, ...(await replaceMember(options, { built: to, label: `official-${time}Z` })) };
   } catch (error) {
     await removeRemains(to).catch(() => undefined);
     throw error;

@@ -15,7 +15,7 @@ export {
   withStoppedMember,
 } from "./data-dir.ts";
 export { exportMember, lockExportSource, writeStoreFile } from "./export-member.ts";
-export { importAsOwner } from "./import-as-owner.ts";
+export { type ImportedMember, importAsOwner } from "./import-as-owner.ts";
 export {
   checkImportSource,
   describeUpstreamData,

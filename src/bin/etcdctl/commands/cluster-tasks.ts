@@ -54,8 +54,11 @@ command again to resume it.
       operands: "[options]",
       short: "Replaces this machine's upstream etcd by the appliance",
       long: `Run it as root after installing the package, on one member at a time. It first compares the running process with
-the next start of etcd.service, and checks the cluster and the free space. Then it stops the member, writes any
+the next start of its unit, and checks the cluster and the free space. Then it stops the member, writes any
 drop-in that the unit needs, imports the data, starts the appliance, and verifies it. The original data is kept.
+If the member does not start, the command goes back to upstream.
+
+It converts the unit that runs etcd, whatever its name is. To choose among several, pass --file NAME.service.
 `,
       flags: [
         { name: "loosen-sandbox", kind: "bool", help: "with --yes, consents to drop-ins that give a unit more rights" },
@@ -68,7 +71,7 @@ drop-in that the unit needs, imports the data, starts the appliance, and verifie
       name: "import-data",
       hidden: true,
       short: "Does the work of /usr/lib/etcd/import-upstream-data",
-      flags: [settingsFlag, { name: "installing", kind: "bool", help: "imports nothing while upstream can start" }],
+      flags: [{ name: "installing", kind: "bool", help: "ends the installation of a package instead" }],
       load: async () => (await import("../cluster-convert.ts")).importData,
     },
     {

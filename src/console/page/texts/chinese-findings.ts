@@ -103,6 +103,14 @@ const translations: Translations = {
     text: "未检查其版本、数据库大小和数据：这需要具有 root 角色的用户",
     remedy: "请使用 --user 运行 doctor，或设置 ETCDCTL_USER",
   }),
+  "service-unit-hidden": (p) => ({
+    text: `当前生效的是 ${p.path}，而不是带有看门狗和沙箱的软件包单元`,
+    remedy: "如需改用软件包单元，请参阅手册的 reference/installations.md",
+  }),
+  "backup-unit-hidden": (p) => ({
+    text: `${p.path} 遮盖了软件包中的同名单元，因此本产品的备份不会按文档工作`,
+    remedy: "如需使用这些备份，请停用该单元，将其改名后重新启用",
+  }),
   "service-status": (p) => ({ text: `其状态行为：${p.status}`, remedy: `请查看 journalctl -u ${p.unit}` }),
   "settings-unreadable": (p) => ({ text: `未检查本机的设置：${p.reason}`, remedy: "请以 root 身份运行 doctor" }),
   "role-differs": (p) => ({
