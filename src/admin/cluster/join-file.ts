@@ -3,6 +3,7 @@
 
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { errorMessage } from "../../platform/base/index.ts";
 import { decodeFileText, isMisdecoded } from "../../platform/config/index.ts";
 import { makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
@@ -76,7 +77,8 @@ export interface TlsJoinFile {
   readonly certificates: EmbeddedFiles;
 }
 
-type AnyJoinFile = JoinFile | ProxyJoinFile | TlsJoinFile;
+/** A trial has no certificates, and serves only for `--dry-run`. */
+export type AnyJoinFile = (JoinFile | ProxyJoinFile | TlsJoinFile) & { readonly isTrial?: boolean };
 
 /** The file may contain a private key. */
 const fileMode = 0o600;
@@ -93,7 +95,8 @@ export async function writeJoinFile(path: string, file: AnyJoinFile): Promise<vo
 
 /** @throws {AdminError} */
 export async function readJoinFile(path: string): Promise<AnyJoinFile> {
-  const bytes = await readFile(path).catch((error: Error) => {
+  // /dev/stdin cannot be opened if it is a socket, or another user's pipe.
+  const bytes = await (path === "/dev/stdin" ? buffer(process.stdin) : readFile(path)).catch((error: Error) => {
     throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
   const wrong = (reason: string) => invalidArgument(`${path} is not a join file written by etcdctl cluster: ${reason}`);

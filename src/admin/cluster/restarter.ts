@@ -14,9 +14,7 @@ import type { Environment } from "../run-child.ts";
 import { explainStart } from "../service.ts";
 import { system } from "../system.ts";
 import { findUnitName } from "../unit-name.ts";
-
-/** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
-const plainWord = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
+import { expandCommand } from "./other-machines.ts";
 
 type Place = Pick<MemberReport, "name" | "host" | "shown">;
 
@@ -61,16 +59,6 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
       throw new AdminError(`"${command}" failed: ${end.text}`);
     },
   };
-}
-
-/** Replaces `{host}` and `{name}` in the command. */
-export function expandCommand(command: string, { host, name, shown }: Place): string {
-  return command.replace(/\{(host|name)\}/g, (_, what: "host" | "name") => {
-    const word = { host, name }[what];
-    if (plainWord.test(word)) return word;
-    const text = `the ${what} of ${shown} has characters that a shell would interpret`;
-    throw new AdminError(`${text}: ${JSON.stringify(word)}`);
-  });
 }
 
 /** The units of this machine's members, by the name of the member. */

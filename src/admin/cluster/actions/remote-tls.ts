@@ -15,7 +15,7 @@ import { issueForMachines, type Machine } from "../machine-certificates.ts";
 import { joinInstructions, pathOf } from "../machine-files.ts";
 import { listContacts, type MovingMember, type TlsRoute } from "../observe-tls.ts";
 import type { JoinFileOptions } from "../options.ts";
-import { expandCommand } from "../restarter.ts";
+import { expandCommand } from "../other-machines.ts";
 import type { Step } from "../steps.ts";
 import type { Context } from "./context.ts";
 import { checkChanged, type MemberTlsChange } from "./own-tls.ts";

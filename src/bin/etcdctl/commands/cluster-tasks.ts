@@ -1,7 +1,7 @@
 // The subcommands of `etcdctl cluster`.
 
 import type { Command, Flag } from "../../../platform/cli/index.ts";
-import { caFlag, stepFlags } from "./operations.ts";
+import { caFlag, sshCommandFlag, stepFlags } from "./operations.ts";
 
 const waitFlag: Flag = { name: "wait", kind: "duration", initial: "10m", help: "how long to wait for one member" };
 
@@ -9,12 +9,6 @@ const restartCommandFlag: Flag = {
   name: "restart-command",
   kind: "string",
   help: "command that restarts a member on another machine, such as 'ssh {host} systemctl restart etcd'; {name} is the member's name",
-};
-
-const sshCommandFlag: Flag = {
-  name: "ssh-command",
-  kind: "string",
-  help: "command that runs its arguments as root on another machine, such as 'ssh root@{host}'",
 };
 
 const settingsFlag: Flag = {

@@ -23,6 +23,12 @@ export const offlineCaFlag: Flag = {
   help: "keeps a new CA only in --ca-dir, so no certificate renews itself; implied by a --ca-dir other than the default",
 };
 
+export const sshCommandFlag: Flag = {
+  name: "ssh-command",
+  kind: "string",
+  help: "command that runs its arguments as root on another machine, such as 'ssh root@{host}'",
+};
+
 const loadCerts = () => import("../certs.ts");
 
 export const certs: Command = {
