@@ -8,7 +8,6 @@
 
 import { createHash } from "node:crypto";
 import { readTrusted } from "../../platform/host/index.ts";
-import type { PortableSettings } from "../init/operator-settings.ts";
 import { type Backup, parseStem } from "./backup-directory.ts";
 import { backupStem } from "./change-file.ts";
 import { encryptedSuffix } from "./encryption.ts";
@@ -20,7 +19,7 @@ export interface ClusterFile {
   /** The text of authority.json; absent if the machine could not read one. */
   readonly caState?: string;
   /** The operator's settings for the machine's member. Absent if there are none, and in files of release 1.0. */
-  readonly settings?: PortableSettings;
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 export type MachineFacts = Pick<BackupTarget, "sharedCaFile" | "settings">;

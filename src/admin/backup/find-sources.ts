@@ -12,7 +12,6 @@ import { formatHexId } from "../../platform/base/index.ts";
 import { readRecordedMembers } from "../../store/datadir/layout/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { AdminError } from "../error.ts";
-import type { PortableSettings } from "../init/operator-settings.ts";
 import { fetchMembers, findReadError } from "../observe/members.ts";
 import { type ClusterState, type ClusterView, type RememberedMember, recallCluster } from "./state-files.ts";
 
@@ -29,7 +28,7 @@ export interface BackupTarget {
   /** The path of the shared CA's file on this machine, which need not exist. Undefined without TLS. */
   readonly sharedCaFile: string | undefined;
   /** The settings to save for the machines of a rebuilt cluster. Undefined if there is no settings file. */
-  readonly settings?: PortableSettings | undefined;
+  readonly settings?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface Source {

@@ -1,28 +1,25 @@
 // Finds a restore point in this machine's backups. The backup service's settings file is next to the member's.
 
 import { readFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
 import {
   findLeftoverSyntax,
   ignoredLineWarnings,
   readServiceFile,
   scanAssignments,
-  serviceFiles,
 } from "../../platform/config/index.ts";
 import { describeBackup, isVerified, prepareBackupDirectory } from "../backup/backup-directory.ts";
+import { findBackupConf, findDefaultDirectory } from "../backup/backup-service.ts";
 import { type CopySettings, openCopyStore } from "../backup/copies.ts";
 import { openDecryption } from "../backup/encryption.ts";
 import { fetchForRestore, listForRestore } from "../backup/fetch-copies.ts";
 import { type ChosenPoint, choosePoint, type RestoreTarget, SeveralHistoriesError } from "../backup/recorded.ts";
 import {
-  backupDirectoryDefault,
   backupVariable,
   backupVariablePrefix,
   copyDefaults,
   type Environment,
   parseCopySettings,
 } from "../backup/settings.ts";
-import { isUnitFile } from "../unit-name.ts";
 
 /** Where to look for backups. */
 export interface BackupLookup {
@@ -52,13 +49,13 @@ interface BackupLocation {
 /** @throws {AdminError} */
 export async function locateBackups(lookup: BackupLookup): Promise<BackupLocation> {
   const { memberFile, directory, env } = lookup;
-  const settingsFile = findServiceFile(memberFile);
+  const settingsFile = findBackupConf(memberFile);
   const service = await serviceSettings(settingsFile, lookup);
   const variable = (name: string): string | undefined => env[name] || service.get(name);
   const defaults: Environment = copyDefaults;
   const setting = (name: string): string => variable(backupVariable(name)) || defaults[name] || "";
   return {
-    directory: directory ?? (setting("directory") || defaultFor(memberFile)),
+    directory: directory ?? (setting("directory") || findDefaultDirectory(memberFile)),
     settingsFile,
     copies: lookup.isLocal
       ? undefined
@@ -126,13 +123,6 @@ async function fetchCopies(
   return chosen;
 }
 
-/** `/etc/etcd/backup.conf`, or `/etc/etcd/NAME-backup.conf` for etcd@NAME. */
-function findServiceFile(memberFile: string): string {
-  return serviceFiles.includes(memberFile) || isUnitFile(memberFile)
-    ? join(dirname(serviceFiles[0]!), "backup.conf")
-    : `${memberFile.replace(/\.conf$/, "")}-backup.conf`;
-}
-
 async function serviceSettings(name: string, { onWarning }: BackupLookup): Promise<ReadonlyMap<string, string>> {
   const file = await readServiceFile(name, readFile);
   for (const { message, fields } of ignoredLineWarnings([file])) onWarning(`${fields.file}: ${message}`);
@@ -142,9 +132,4 @@ async function serviceSettings(name: string, { onWarning }: BackupLookup): Promi
     if (leftover !== undefined) onWarning(`${name}: ${variable}: ${leftover}`);
   }
   return new Map(assignments.map((assignment) => [assignment.name, assignment.value]));
-}
-
-function defaultFor(memberFile: string): string {
-  if (serviceFiles.includes(memberFile) || isUnitFile(memberFile)) return backupDirectoryDefault;
-  return join(dirname(backupDirectoryDefault), basename(memberFile, ".conf"));
 }
