@@ -100,6 +100,16 @@ export class ClusterAccess {
     });
   }
 
+  /** Never repeats the request, as the client otherwise does with one that it considers idempotent. */
+  callOnce<Request, Response>(
+    endpoint: string,
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const connect = { ...this.#connect, clientOptions: { ...this.#connect.clientOptions, attemptsMax: 1 } };
+    return withEndpoint(connect, endpoint, (caller) => this.#send(caller, method, request));
+  }
+
   async #send<Request, Response>(
     caller: UnaryCaller,
     method: MethodDescriptor<Request, Response>,

@@ -11,7 +11,8 @@ import { type Fact, known, observe } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { type Survey, type SurveyOptions, surveySurvivors } from "../observe/survivors.ts";
 import type { PeerTls } from "../peer-queries.ts";
-import type { ClusterAccess, ProcessInfo } from "./cluster-access.ts";
+import { pollUntil } from "../poll.ts";
+import { type ClusterAccess, initialCheckMs, type ProcessInfo } from "./cluster-access.ts";
 import { listProxies, type ProxyList } from "./list-proxies.ts";
 import { findLocalMember, type LocalMember } from "./local-member.ts";
 import { listContacts, type MovingMember, queryListeners } from "./observe-tls.ts";
@@ -107,9 +108,11 @@ function listMembers(access: ClusterAccess, evidence: Evidence): Promise<readonl
   return access.waitUntilHealthy(evidence.healthyWithinMs, evidence.except);
 }
 
+/** Another command may be restarting a member. */
 async function queryProcesses(access: ClusterAccess, members: readonly MemberReport[]): Promise<Facts["processes"]> {
   const query = async (member: MemberReport) => [member.id, await access.getProcessInfo(member)] as const;
-  return new Map(await Promise.all(members.map(query)));
+  const poll = async () => new Map(await Promise.all(members.map(query)));
+  return pollUntil({ what: "the start times of the members", timeoutMs: initialCheckMs, poll });
 }
 
 async function readCa(paths: CertPaths, own: LocalMember | undefined): Promise<Facts["ca"]> {

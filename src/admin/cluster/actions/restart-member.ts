@@ -3,11 +3,12 @@ import { AdminError } from "../../error.ts";
 import { findLeader, type MemberReport } from "../../observe/member-report.ts";
 import type { Reporter } from "../../reporter.ts";
 import { system } from "../../system.ts";
+import { type RestartLock, withRestartLock } from "../restart-lock.ts";
 import type { Step } from "../steps.ts";
 import { validateVersionChange } from "../versions.ts";
 import type { Context } from "./context.ts";
 
-/** Restarts a member once all are healthy, and checks its version and its data afterwards. */
+/** Restarts a member under the restart lock once all are healthy, and checks its version and its data afterwards. */
 export interface RestartMember {
   readonly kind: "restart-member";
   readonly member: MemberReport;
@@ -22,16 +23,20 @@ export function restartMemberStep(planned: RestartMember, context: Context): Ste
   return {
     text: `${before}restart ${member.shown}: ${how}`,
     stops: context.restarter.findUnit(member),
-    run: (reporter) => restartOne(planned, context, reporter),
+    async run(reporter) {
+      const locking = { access: context.access, timeoutMs: context.options.waitMs };
+      // Nobody holds the lock for a member that is down anyway. Only the check under the lock makes the restart safe.
+      await context.access.waitUntilHealthy(locking.timeoutMs);
+      return withRestartLock(locking, (lock) => restartOne(planned, { ...context, lock, reporter }));
+    },
   };
 }
 
 async function restartOne(
   { member, comparesAll }: RestartMember,
-  context: Context,
-  reporter: Reporter,
+  context: Context & { readonly lock: RestartLock; readonly reporter: Reporter },
 ): Promise<string> {
-  const { access, restarter } = context;
+  const { access, restarter, lock, reporter } = context;
   const timeoutMs = context.options.waitMs;
   if (comparesAll) await compareData(await access.waitUntilHealthy(timeoutMs), { access, timeoutMs });
   const members = await access.waitUntilHealthy(timeoutMs);
@@ -45,6 +50,7 @@ async function restartOne(
   // A start since the plan, such as after a crash, must not pass for this restart, which may still be to come.
   const { startedAtSeconds } = await access.getProcessInfo(member);
   const beganMs = system().monotonicMs();
+  lock.confirm();
   await restarter.restart(member, reporter);
   const process = await access.waitForRestart(member, startedAtSeconds, timeoutMs);
   const after = await access.waitUntilHealthy(timeoutMs);
