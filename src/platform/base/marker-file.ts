@@ -11,6 +11,7 @@ export const markerNames = {
   // In `member`.
   state: "STATE",
   terms: "TERMS",
+  revisions: "REVISIONS",
   restored: "RESTORED",
   origin: "ORIGIN",
   // In `member`, as requests from outside. The last two are made by deleting the file.

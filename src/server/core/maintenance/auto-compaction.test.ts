@@ -4,6 +4,7 @@ import type { Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import type { CompactionPolicy } from "../options/member-options.ts";
 import { startAutoCompactor } from "./auto-compaction.ts";
+import type { RevisionSamples } from "./revisions-file.ts";
 
 const quiet: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 const minuteMs = 60_000;
@@ -46,6 +47,43 @@ test("periodic mode with a long period compacts every hour once the period has p
   }
   assert.deepEqual(compacted, [1, 1000, 2000]);
   compactor.stop();
+});
+
+/** The revision is the member's uptime in minutes. @returns the age in hours of each compacted revision */
+async function runWithRestarts(runs: readonly { periodHours: number; hours: number }[]): Promise<number[]> {
+  const ages: number[] = [];
+  let [uptimeMs, saved] = [minuteMs, [] as RevisionSamples];
+  for (const { periodHours, hours } of runs) {
+    const clock = new ManualClock();
+    const startMs = clock.monotonicMs();
+    const currentRevision = () => (uptimeMs + clock.monotonicMs() - startMs) / minuteMs;
+    const compact = async (revision: number) => void ages.push((currentRevision() - revision) / 60);
+    const save = async (samples: RevisionSamples): Promise<void> => {
+      saved = samples;
+    };
+    const revisionsFile = { restored: saved, save };
+    const deps = { clock, logger: quiet, revisionsFile, target: { currentRevision, isLeader: () => true, compact } };
+    const compactor = startAutoCompactor({ kind: "periodic", periodMs: periodHours * 60 * minuteMs }, deps);
+    for (let step = 0; step < hours * 10; step++) await clock.advance(6 * minuteMs);
+    compactor.stop();
+    uptimeMs += hours * 60 * minuteMs;
+    assert.ok(saved.length <= 1_025);
+  }
+  return ages;
+}
+
+test("periodic mode compacts although the member restarts more often, and keeps the whole period", async () => {
+  const run = { periodHours: 24, hours: 7 };
+  assert.deepEqual(await runWithRestarts([run, run, run]), []);
+  assert.deepEqual(await runWithRestarts([run, run, run, run]), [24, 24, 24, 24, 24]);
+});
+
+test("saved revisions serve a longer period, a shorter one, and one with more samples than are saved", async () => {
+  const first = { periodHours: 4, hours: 3 };
+  assert.deepEqual(await runWithRestarts([first, { periodHours: 6, hours: 3 }]), [6]);
+  assert.deepEqual(await runWithRestarts([first, { periodHours: 2, hours: 1 }]), [2]);
+  const ages = await runWithRestarts(Array.from({ length: 5 }, () => ({ periodHours: 168, hours: 40 })));
+  assert.ok(ages.length >= 30 && ages.every((age) => age >= 168 && age < 169), `${ages}`);
 });
 
 test("revision mode keeps the configured number of revisions", async () => {

@@ -10,6 +10,7 @@ import { type AutoCompactor, startAutoCompactor } from "./auto-compaction.ts";
 import { BackendCommitter } from "./backend-committer.ts";
 import { CompactionRunner } from "./compaction-runner.ts";
 import type { QuotaAlarm } from "./quota-alarm.ts";
+import type { RevisionsFile } from "./revisions-file.ts";
 
 const { AlarmType, CompactionRequest } = etcdserverpb;
 
@@ -28,6 +29,7 @@ interface MaintenanceDeps {
   readonly metrics: EtcdMetrics;
   readonly member: Requests;
   readonly quotaAlarm?: Pick<QuotaAlarm, "applied"> | undefined;
+  readonly revisionsFile?: RevisionsFile | undefined;
   failed(error: unknown): void;
 }
 
@@ -49,11 +51,12 @@ export class Maintenance {
   }
 
   start(): void {
-    const { clock, logger, state, member } = this.#deps;
+    const { clock, logger, state, member, revisionsFile } = this.#deps;
     this.#compactions.run();
     this.#compactor = startAutoCompactor(this.#options.autoCompaction, {
       clock,
       logger,
+      revisionsFile,
       target: {
         currentRevision: () => state.store.currentRevision,
         isLeader: () => member.raft.isLeader,

@@ -2,6 +2,7 @@ import { SimpleTokens } from "../../../store/auth/index.ts";
 import { claimRecovery, endRecovery, removeAcceptedLosses, StateRecord } from "../../../store/datadir/state/index.ts";
 import { rebuildV2 } from "../../../store/snapshot/index.ts";
 import { QuotaAlarm } from "../maintenance/quota-alarm.ts";
+import { openRevisionsFile } from "../maintenance/revisions-file.ts";
 import { Cluster } from "../membership/cluster.ts";
 import type { MemberDeps, MemberDirs } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
@@ -110,7 +111,8 @@ export async function startMember(
   const [termFile, keptBackends] = [new TermFile(disk, dirs), repair?.kept ?? new KeptBackends({ disk, dirs })];
   await keptBackends.refresh();
   const marked = { ...log, persisted: { ...log.persisted, termMarks: await termFile.read() } };
-  const parts = { cluster, state, load, record, storeFiles, termFile, keptBackends, quotaAlarm };
+  const revisionsFile = options.autoCompaction.kind === "periodic" ? await openRevisionsFile(disk, dirs) : undefined;
+  const parts = { cluster, state, load, record, storeFiles, termFile, keptBackends, quotaAlarm, revisionsFile };
   const runtime = new MemberRuntime(options, { ...deps, ...parts, log: marked });
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();

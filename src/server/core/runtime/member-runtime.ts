@@ -137,6 +137,7 @@ export class MemberRuntime {
       metrics: metrics.etcd,
       member: this.#member,
       quotaAlarm: deps.quotaAlarm,
+      revisionsFile: deps.revisionsFile,
       failed: this.#fail,
     });
     this.#monitor = new ClusterMonitor(options, {

@@ -6,6 +6,7 @@ import type { Sha1 } from "../../../store/membership/index.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { QuotaAlarm } from "../maintenance/quota-alarm.ts";
+import type { RevisionsFile } from "../maintenance/revisions-file.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { Credentials } from "../options/credentials.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
@@ -37,6 +38,8 @@ export interface RuntimeDeps {
   readonly repair?: Repair;
   /** Without it, only an operator ends a NOSPACE alarm. */
   readonly quotaAlarm?: QuotaAlarm | undefined;
+  /** Only for periodic compaction. */
+  readonly revisionsFile?: RevisionsFile | undefined;
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   fatal(error: unknown): void;
 }
