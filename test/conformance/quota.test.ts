@@ -26,7 +26,11 @@ const noSpace = { code: 8, details: "etcdserver: mvcc: database space exceeded" 
 let server: TestServer | undefined;
 let client: GrpcClient;
 before(async () => {
-  server = await TestServer.start("appliance", ["--quota-backend-bytes", String(quotaBytes)]);
+  server = await TestServer.start("appliance", [
+    "--quota-backend-bytes",
+    String(quotaBytes),
+    "--auto-disarm-quota-alarm=false",
+  ]);
   client = new GrpcClient(server.endpoint);
 });
 after(async () => {

@@ -1,4 +1,4 @@
-// Goal: with --auto-disarm-quota-alarm, the alarm of a full database ends by itself, and no other does. Method: real
+// Goal: by default, the alarm of a full database ends by itself, and no other does. Method: real
 // members are filled and compacted. An alarm is known to stay once the leader has logged why.
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -17,7 +17,6 @@ import { requireUpstream } from "../../support/upstream.ts";
 const { Alarm } = services["etcdserverpb.Maintenance"];
 const { Put } = services["etcdserverpb.KV"];
 
-const setting = "--auto-disarm-quota-alarm";
 const quota = (mebibytes: number): string => `--quota-backend-bytes=${mebibytes * 2 ** 20}`;
 const appliance = (...args: string[]) => ({ kind: "appliance", args }) as const;
 const disarmed = /disarmed the NOSPACE alarm/;
@@ -44,7 +43,7 @@ async function ctl({ clientUrl }: ClusterMember, command: string): Promise<void>
 
 test("the alarm waits for every member, learners too, and ends under another leader", async () => {
   const members = [appliance(quota(8)), appliance(quota(2)), appliance(quota(8))];
-  await Cluster.with({ members, args: [setting] }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const [m1, m2, m3] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     const learner = await cluster.add(appliance(), { learner: true });
     await cluster.moveLeader(m1);
@@ -69,7 +68,7 @@ test("the alarm waits for every member, learners too, and ends under another lea
 });
 
 test("a single member with authentication ends its alarm after a restart with a larger quota", async () => {
-  const args = [setting, quota(2)];
+  const args = [quota(2)];
   await Cluster.with({ members: [{ kind: "appliance", args }] }, async ({ members: [member] }) => {
     await fillUp(member!);
     for (const command of ["user add root:secret", "user grant-role root root", "auth enable"]) {
@@ -87,22 +86,25 @@ test("a single member with authentication ends its alarm after a restart with a 
   });
 });
 
-test("the alarm stays beside a member without the setting, which records nothing", async () => {
-  await Cluster.with({ members: [appliance(setting), appliance()], args: [quota(2)] }, async (cluster) => {
-    const [m1, m2] = cluster.members as [ClusterMember, ClusterMember];
-    await cluster.moveLeader(m2);
-    await fillUp(m2);
-    await compactAll(m2);
-    await cluster.moveLeader(m1);
-    await m1.logShows(/no report from m2;/, 0);
-    assert.ok((await listAlarms(m1)).includes(m2.id));
-    assert.ok(!existsSync(join(m2.dataDir, "member/STATE")));
-  });
+test("the alarm stays beside a member that has turned the setting off, and records nothing", async () => {
+  await Cluster.with(
+    { members: [appliance(), appliance("--auto-disarm-quota-alarm=false")], args: [quota(2)] },
+    async (cluster) => {
+      const [m1, m2] = cluster.members as [ClusterMember, ClusterMember];
+      await cluster.moveLeader(m2);
+      await fillUp(m2);
+      await compactAll(m2);
+      await cluster.moveLeader(m1);
+      await m1.logShows(/no report from m2;/, 0);
+      assert.ok((await listAlarms(m1)).includes(m2.id));
+      assert.ok(!existsSync(join(m2.dataDir, "member/STATE")));
+    },
+  );
 });
 
 test("alarms stay while a member is upstream, and upstream's alarm also after it has left", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const own = appliance(setting, quota(2));
+  const own = appliance(quota(2));
   await Cluster.with({ members: [own, own, { kind: "upstream" }] }, async (cluster) => {
     const [m1, m2, upstream] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await cluster.moveLeader(m2);

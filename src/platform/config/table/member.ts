@@ -156,7 +156,7 @@ export const memberSettings = {
   autoDisarmQuotaAlarm: setting({
     flag: "auto-disarm-quota-alarm",
     kind: bool,
-    default: "false",
+    default: "true",
     group: "member",
     usedBy: "members",
     help: "Disarms the NOSPACE alarm of a full database once all members use at most 75% of their quota; all members need it",
