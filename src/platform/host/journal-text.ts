@@ -4,6 +4,7 @@ import { escapeControls, type LogFields, type LogValue, redactCredentials } from
 /** Events that are no fault, but tell the story of one. They get the priority `notice` instead of `info`. */
 export const noticeEvents: ReadonlySet<string> = new Set([
   "a member's state has changed",
+  "added member",
   "applied snapshot",
   "closed etcd server",
   "closed the proxy",
@@ -14,17 +15,19 @@ export const noticeEvents: ReadonlySet<string> = new Set([
   "member is fast enough to lead again",
   "migrating the backend to data format 3",
   "peer became active",
+  "promote member",
   "ready to forward client requests",
   "ready to serve client requests",
   "rebuilt the backend from another member",
   "rebuilt the backend from the WAL",
   "received signal; shutting down",
-  "removed remote peer",
+  "removed member",
   "starting an etcd server",
   "stepping down: a quorum of members has been silent",
   "the leader is gone: electing another one before the election timeout",
   "the leader is gone: the voters elect another one",
   "the member's data is intact",
+  "updated member",
 ]);
 
 /** One lost member causes this warning for each of four streams, so it gets the priority `info`. */
@@ -36,6 +39,7 @@ export const eventSentences: ReadonlyMap<string, string> = new Map([
   ["leadership transfer finished", "transferred leadership to {new-leader-member-id} in {took}"],
   ["peer became active", "connected to {peer-id}"],
   ["peer became inactive (message send to peer failed)", "lost the connection to {peer-id}: {error}"],
+  ["promote member", "promoted {name} to a voting member"],
   ["starting an etcd server", "starting release {appliance-version}"],
 ]);
 

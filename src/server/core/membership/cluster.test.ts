@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { LogFields } from "../../../platform/base/index.ts";
 import { Metrics } from "../../../platform/host/index.ts";
 import { type ConfState, EntryType } from "../../../raft/index.ts";
 import { createMemoryBackend } from "../../../store/backend/testing/memory-backend.ts";
@@ -30,13 +31,13 @@ async function membershipWith(attributes: {
   return membership;
 }
 
-async function emptyCluster(): Promise<Cluster> {
+async function emptyCluster(info: (message: string, fields?: LogFields) => void = silent): Promise<Cluster> {
   return new Cluster({
     membership: await membershipWith({ name: "", clientUrls: [] }),
     identity: { memberId: ownId, clusterId: 1n },
     expected: [],
     ownVersion: "3.5.17",
-    logger,
+    logger: { ...logger, info },
     metrics: new Metrics().etcd,
   });
 }
@@ -110,3 +111,22 @@ for (const isJoining of [false, true]) {
     assert.deepEqual(cluster.latestMembers(), [own]);
   });
 }
+
+test("each change of the members is logged with the member's name, unless it is replayed", async () => {
+  const lines: string[] = [];
+  const cluster = await emptyCluster((message, fields) => void lines.push(`${message} ${fields?.name}`));
+  const member = { id: 2n, name: "two", peerUrls: ["http://two:2380"], clientUrls: [], isLearner: true };
+  const changes: ConfigurationChange[] = [
+    { kind: "add", member },
+    { kind: "promote", id: 2n },
+    { kind: "remove", id: 2n },
+  ];
+  for (const isNew of [true, false]) {
+    for (const [at, change] of changes.entries()) {
+      const data = raftpb.ConfChange.encode(encodeConfChange(change, 1n));
+      const entry = { term: 1, index: at + 1, type: EntryType.confChange, data };
+      cluster.applyConfChange(entry, { isNew, learners: [], apply: () => ({}) as ConfState });
+    }
+  }
+  assert.deepEqual(lines, ["added member two", "promote member two", "removed member two"]);
+});

@@ -204,8 +204,16 @@ export class Cluster {
     const { membership, logger } = this.#deps;
     const change = decodeConfChange(decoded);
     membership.validate(change);
+    const before = membership.member(decoded.nodeId);
     membership.applyConfiguration(change);
-    logger.debug("applied a configuration change", { kind: change.kind, "member-id": formatHexId(decoded.nodeId) });
+    const member = membership.member(decoded.nodeId) ?? before;
+    // A member that is added has no name until it has started.
+    logger.info(changeMessages[change.kind], {
+      "member-id": formatHexId(decoded.nodeId),
+      name: member?.name ?? "",
+      "peer-urls": member?.peerUrls ?? [],
+      "is-learner": member?.isLearner ?? false,
+    });
   }
 
   /** Applies a v2 request by which 3.4 and 3.5 publish attributes or the cluster version. Ignores other requests. */
@@ -280,4 +288,11 @@ export class Cluster {
 
 /** Upstream members of this version reject a snapshot with v2 keys. */
 const firstWithoutV2 = "3.6.0";
+/** Upstream's messages. */
+const changeMessages = {
+  add: "added member",
+  promote: "promote member",
+  remove: "removed member",
+  update: "updated member",
+} as const;
 const noContext = Buffer.alloc(0);
