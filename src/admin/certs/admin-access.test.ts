@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { type IssuedFiles, TestCa } from "../../platform/tls/testing/test-ca.ts";
-import { chooseLocalTls } from "./admin-access.ts";
+import { chooseLocalTls, findAdminAccess } from "./admin-access.ts";
 
 test("only a certificate that is restricted to servers is skipped, in favour of the peer certificate", async (t) => {
   const ca = await TestCa.create(t);
@@ -17,4 +19,28 @@ test("only a certificate that is restricted to servers is skipped, in favour of 
     [both.cert, unrestricted.cert, peer.cert],
   );
   await assert.rejects(choose(serverOnly, serverOnly), /is only for servers/);
+});
+
+test("an invalid setting hides the member only if it concerns the connection, and is then named", async (t) => {
+  const ca = await TestCa.create(t);
+  const { cert, key } = await ca.issue("m1");
+  const [file, url] = [join(ca.directory, "etcd.conf"), "https://127.0.0.9:2"];
+  const find = async (line: string) => {
+    const urls = `ETCD_LISTEN_CLIENT_URLS=${url}\nETCD_ADVERTISE_CLIENT_URLS=${url}`;
+    writeFileSync(
+      file,
+      `${urls}\nETCD_CERT_FILE=${cert}\nETCD_KEY_FILE=${key}\nETCD_TRUSTED_CA_FILE=${ca.caFile}\n${line}\n`,
+    );
+    const errors: string[] = [];
+    const found = await findAdminAccess(file, undefined, { onInvalid: (message) => errors.push(message) });
+    return { endpoint: found?.endpoint, tls: found?.tls, error: errors.join() };
+  };
+  const tls = { caFile: ca.caFile, certFile: cert, keyFile: key };
+  for (const line of ["", "ETCD_QUOTA_BACKEND_BYTES=8GB", "ETCD_AUTO_COMPACTION_RETENTION=day"]) {
+    assert.deepEqual(await find(line), { endpoint: url, tls, error: "" });
+  }
+  const { endpoint, error } = await find("ETCD_LISTEN_CLIENT_URLS=nowhere");
+  assert.equal(endpoint, undefined);
+  assert.match(error, /"nowhere" .*etcd\.conf/);
+  assert.equal(await findAdminAccess(`${file}.missing`, undefined, { onInvalid: assert.fail }), undefined);
 });

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { canonicalHost, isWildcard, urlHost } from "../../platform/address/index.ts";
 import { errorMessage } from "../../platform/base/index.ts";
-import type { Settings } from "../../platform/config/index.ts";
+import { locateInFiles, type Settings } from "../../platform/config/index.ts";
 import { pathExists, readTrusted } from "../../platform/host/index.ts";
 import { isOccupied } from "../../store/datadir/layout/index.ts";
 import { ioFailure } from "../error.ts";
@@ -64,7 +64,12 @@ export async function chooseLocalTls(
   throw ioFailure(`the member needs a client certificate: ${reason}; ${remedy}`);
 }
 
+/** The settings that locate a member, its data and its certificates. */
+const connectionSettings =
+  /^(name|dataDir|walDir|proxy|initial(Cluster|Advertise).*|(listen|advertise)(Client|Peer).*|discovery.*)$|(cert|key|ca|crl)File$|certAuth$|autoTls$|^autoRenewCerts$/i;
+
 export interface AdminAccess {
+  /** If any setting is invalid, those that do not concern the connection have their defaults. */
   readonly settings: Settings;
   /** The client URL of this machine's member, with TLS if it has one. */
   readonly endpoint: string;
@@ -82,16 +87,22 @@ export interface AdminAccess {
  * Returns undefined if the settings that this user can read describe no member. It also returns undefined unless all
  * endpoints are HTTPS URLs of members, because other servers use other CAs.
  * @param trustsData - Whether a member's data takes precedence over ETCD_PROXY, as it does for the server.
+ * @param onInvalid - Gets the error of a setting without which the member cannot be found.
  */
 export async function findAdminAccess(
   settingsFile: string,
   endpoints: readonly string[] | undefined,
-  { trustsData = false }: { readonly trustsData?: boolean } = {},
+  { trustsData = false, onInvalid }: { readonly trustsData?: boolean; onInvalid?(message: string): void } = {},
 ): Promise<AdminAccess | undefined> {
   if (endpoints?.some((endpoint) => !endpoint.startsWith("https://") || !URL.canParse(endpoint))) return undefined;
   const config = await MachineConfig.read(settingsFile);
-  const settings = (await config.resolve()).resolution?.settings;
-  if (settings === undefined) return undefined;
+  const whole = await config.resolve();
+  const { resolution, errors } = whole.resolution === undefined ? await config.resolve(connectionSettings) : whole;
+  if (resolution === undefined) {
+    if (config.isSetUp) onInvalid?.(locateInFiles(errors[0]!, config.environmentFiles).message);
+    return undefined;
+  }
+  const { settings } = resolution;
   const hasMemberData = () => isOccupied(join(settings.dataDir, "member")).catch(() => false);
   if (settings.proxy !== "off" && !(trustsData && (await hasMemberData()))) return undefined;
   const host = describeHost(settings, certificateDirectory(settingsFile));

@@ -166,13 +166,16 @@ export class MachineConfig {
     return this.#find(path) !== undefined;
   }
 
-  /** Relative paths in the result are resolved against the unit's working directory. */
-  async resolve(): Promise<SettingsCheck> {
+  /**
+   * Relative paths in the result are resolved against the unit's working directory.
+   * @param only - Matches the names of the settings to read. By default, all are read.
+   */
+  async resolve(only?: RegExp): Promise<SettingsCheck> {
     const { argv, environment } = this.service;
     const place = (path: string): string => locate(path, this.#unit);
     const read = async (path: string) =>
       this.changed.find((file) => file.path === place(path))?.bytes ?? readFile(place(path));
-    const check = await checkSettings({ argv, env: {}, readFile: read }, environment);
+    const check = await checkSettings({ argv, env: {}, readFile: read, only }, environment);
     const { resolution } = check;
     if (resolution === undefined) return check;
     const paths = Object.entries(resolution.settings).flatMap(([name, value]) =>

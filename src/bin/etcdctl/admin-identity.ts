@@ -32,8 +32,11 @@ export async function useAdminIdentity(
   if (hasTlsFlags || !(isForMachine || isForKeys || hasIdentityBeside(file))) return;
   const { findAdminAccess, listMemberEndpoints } = await import("../../admin/certs/admin-access.ts");
   const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
-  // Doctor has to reach a member whose settings call it a proxy, in order to report that.
-  const access = await findAdminAccess(file, endpoints, { trustsData: path.at(-1)!.name === "doctor" });
+  const access = await findAdminAccess(file, endpoints, {
+    // Doctor has to reach a member whose settings call it a proxy, in order to report that.
+    trustsData: path.at(-1)!.name === "doctor",
+    onInvalid: (message) => io.stderr.write(`Warning: cannot find this machine's member in ${file}: ${message}\n`),
+  });
   if (access === undefined) return;
   const { endpoint, hasPlainDefault, isAdmin, settings, tls } = access;
   const keepsDefault = endpoints === undefined && hasPlainDefault && !isAdmin;

@@ -24,6 +24,8 @@ export interface SettingsInput extends DeriveOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Called at most once, for the file in config-file. */
   readonly readFile: ReadFile;
+  /** For `checkSettings`: the settings with other names keep their defaults, whatever is given for them. */
+  readonly only?: RegExp | undefined;
 }
 
 export interface RunResolution {
@@ -110,7 +112,7 @@ export async function checkSettings(
   try {
     const commandLine = readCommandLine(input.argv);
     const given = commandLine.kind === "help" ? nothing : commandLine;
-    const sources = await readSources(given, input, environment);
+    const sources = selectSettings(await readSources(given, input, environment), input.only);
     const errors = collectGivens(sources).flatMap((one) => catchConfigError(() => parseGiven(one)));
     const { file, environment: variables } = sources;
     const warnings = [...given.warnings, ...variables.warnings, ...file.warnings];
@@ -121,6 +123,16 @@ export async function checkSettings(
     if (!(error instanceof ConfigError)) throw error;
     return { errors: [error], warnings: environment.warnings, resolution: undefined };
   }
+}
+
+function selectSettings(sources: Sources, only: RegExp | undefined): Sources {
+  if (only === undefined) return sources;
+  const select = (source: ParsedSource) => ({
+    ...source,
+    givens: source.givens.filter(({ setting }) => only.test(setting)),
+  });
+  const { file, environment, commandLine } = sources;
+  return { ...sources, file: select(file), environment: select(environment), commandLine: select(commandLine) };
 }
 
 function catchConfigError(parse: () => void): ConfigError[] {
