@@ -193,6 +193,13 @@ groups:
         annotations:
           summary: "etcd: the file in {{ $labels.setting }} on {{ $labels.instance }} has expired"
           description: "New connections fail, open ones keep working: replace the file before the member restarts."
+      - alert: EtcdCertificateRejected
+        expr: etcd_server_condition{job=~".*etcd.*", code="certificate-rejected"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: new connections will reject a certificate of {{ $labels.instance }}"
+          description: "Open connections keep working: replace it before any member restarts. etcdctl doctor --cluster has the file and the reason."
       - alert: EtcdBackupOld
         expr: time() - etcd_backup_last_success_timestamp_seconds > 36 * 3600
         for: 15m

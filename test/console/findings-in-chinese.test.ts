@@ -49,6 +49,7 @@ const params = {
 const variants: Record<string, object[]> = {
   "proxy-no-members": [undefined, "expired", "rejected", "unreachable"].map((reason) => ({ reason })),
   "role-differs": [{ actual: "member" }, { actual: "proxy" }],
+  "certificate-rejected": ["serverAuth", "clientAuth", "host", "chain", "malformed"].map((reason) => ({ reason })),
   "renewal-blocked": ["no-ca", "other-ca", "revoked", "failing", "unreplaceable"].map((reason) => ({ reason })),
 };
 const cases = (Object.keys(doctorCatalog) as (keyof DoctorParams)[]).flatMap((code) =>

@@ -33,7 +33,7 @@ async function checkEverything({ site, writer, backups }: Scene): Promise<void> 
     members.map((member: { name: string; clientURLs: string[] }) => `${member.name}=${member.clientURLs}`).sort(),
     site.members.map(({ name, clientUrl }) => `${name}=${clientUrl}`).sort(),
   );
-  const expected = [...latencyCodes, ...(site.members.length % 2 === 0 ? ["voters-even"] : [])];
+  const expected = [...latencyCodes, "compaction-missing", ...(site.members.length % 2 === 0 ? ["voters-even"] : [])];
   const isClean = async () => {
     const { stdout } = await backups.host.tryCtl(["doctor", "--cluster", "--backup", backups.directory, "-w", "json"]);
     const findings: { severity: string; code: string }[] = JSON.parse(stdout);

@@ -122,6 +122,20 @@ export const doctorMeanings = {
     cases: { "": { clusters: [] } },
     see: "[Replace a member](../guide/members.md#replace-a-member)",
   },
+  "access-unrestricted": {
+    meaning: "The member listens on the network, requires no client certificate there, and authentication is off",
+    see: "[Move to TLS](../how-to/enable-tls.md)",
+  },
+  "certificate-rejected": {
+    meaning:
+      "Others will reject the certificate in `setting`; `reason` is `serverAuth`, `clientAuth`, `host`, `chain` or `malformed`",
+    see: "[TLS](../how-to/tls.md)",
+  },
+  "compaction-missing": {
+    meaning: "No queried member has automatic compaction, and no client has ever compacted",
+    see: "[Quota and compaction](sizing.md#quota-and-compaction)",
+  },
+  "service-not-enabled": "`unit` is running, but is not enabled",
   "connection-unencrypted": {
     meaning: "The connection has no TLS",
     see: "[Move to TLS](../how-to/enable-tls.md)",
@@ -274,7 +288,7 @@ export const doctorMeanings = {
     see: "[Adopt the packaged unit](installations.md#adopt-the-packaged-unit)",
   },
   "setting-differs": {
-    meaning: "`setting` is `value`, but `peerValue` on `peer`",
+    meaning: "`setting` is `value`, but `peerValue` on `peer`. A path or a key is only `set` or `unset`",
     see: "[Change a setting](../guide/maintain.md#change-a-setting)",
   },
   "settings-peer-urls-differ": "The `urls` in this machine's `setting` do not match the member's `listed` peer URLs",
@@ -316,6 +330,7 @@ export const checkConfigMeanings = {
   "bootstrap-proxy": "The proxy discovers the members",
   "bootstrap-single": "One member forms a new cluster",
   "certificate-host-mismatch": "The certificate does not cover `host` of the advertised `url`",
+  "certificate-rejected": "Others will reject the certificate in `setting`, for the same `reason` as in doctor",
   "certificate-not-yet-valid": "The certificate is not valid before `validFrom`",
   "clock-behind-data": "The time `now` is before the last write, `writtenAt`",
   "clock-implausible": "The time `now` is implausible",

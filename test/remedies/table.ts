@@ -20,6 +20,7 @@ const memberFaults = "faults/member-faults.ts";
 const siteFaults = "faults/site-faults.ts";
 
 export const remedyTable: Readonly<Record<string, Row>> = {
+  "access-unrestricted": noCommand,
   "admin-locked-out": noCommand,
   "alarm-corrupt": testedIn(siteFaults, data),
   "alarm-nospace": testedIn(siteFaults, upstream),
@@ -37,6 +38,7 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "backup-unverified": testedIn(members),
   "certificate-expired": testedIn(certificates, "lifecycle/expired-ca.full.test.ts"),
   "certificate-expiring": testedIn(memberFaults, certificates),
+  "certificate-rejected": noCommand,
   "certificate-valid": noCommand,
   "client-memory-high": noCommand,
   "clock-differs": {
@@ -48,6 +50,7 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "clocks-unknown": noCommand,
   "cluster-differs": noCommand,
   "cluster-id-mismatch": noCommand,
+  "compaction-missing": noCommand,
   "connection-unencrypted": noCommand,
   "cpu-wait-high": noCommand,
   "data-damaged": testedIn(memberFaults, data),
@@ -96,6 +99,7 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "server-error": noCommand,
   "server-no-leader": noCommand,
   "server-unreachable": testedIn(memberFaults),
+  "service-not-enabled": testedIn("appliance/sections/backup"),
   "service-status": noCommand,
   "service-unit-hidden": noCommand,
   "setting-differs": testedIn(memberFaults),

@@ -8,6 +8,7 @@ const codes = `
   disk-nearly-full disk-slow hash-mismatch hashes-disputed hashes-ok hashes-unknown peers-unreachable proxy-no-leader
   proxy-no-members quorum-unknown release-differs restart-pending setting-differs proxies-cloned member-cloned
   renewal-blocked machine-lost data-kept
+  access-unrestricted certificate-rejected compaction-missing service-not-enabled
   alarm-corrupt alarm-nospace alarms-none backend-commit-ok backend-commit-slow backup-missing backup-not-configured
   cors-allows-all login-required peer-urls-dead service-status settings-peer-urls-differ settings-unchecked settings-unstartable
   backup-copy-failed backup-future backup-unverified

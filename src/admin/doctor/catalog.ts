@@ -84,6 +84,11 @@ export const doctorCatalog = {
     text: "traffic is not encrypted, including passwords",
     remedy: "configure TLS on the servers (--cert-file, --key-file) and clients (--cacert)",
   }),
+  "access-unrestricted": () => ({
+    severity: "warning",
+    text: "any host that reaches it can read and change all data: it requires neither a client certificate nor a user",
+    remedy: "require certificates as the manual's how-to/enable-tls.md describes, or enable authentication",
+  }),
   "database-size-ok": (p: { sizeBytes: number; quotaBytes: number }) => ({ severity: "fine", text: formatSize(p) }),
   "database-near-quota": (p: { sizeBytes: number; quotaBytes: number }) => ({
     severity: "warning",
@@ -132,6 +137,11 @@ export const doctorCatalog = {
     severity: "note",
     text: `its status line is: ${p.status}`,
     remedy: `see journalctl -u ${p.unit}`,
+  }),
+  "service-not-enabled": (p: { unit: string }) => ({
+    severity: "warning",
+    text: "it is running, but will not start after a reboot",
+    remedy: `run systemctl enable ${p.unit}`,
   }),
   "service-unit-hidden": (p: { path: string }) => ({
     severity: "note",
@@ -288,6 +298,11 @@ export const doctorCatalog = {
     remedy: "list all endpoints, or use --cluster",
   }),
   "alarms-none": () => ({ severity: "fine", text: "no alarm is raised" }),
+  "compaction-missing": () => ({
+    severity: "note",
+    text: "the history has never been compacted, and automatic compaction is off: the database grows until it rejects writes",
+    remedy: "set ETCD_AUTO_COMPACTION_RETENTION=24h on all members, unless a client compacts, as Kubernetes does",
+  }),
   "hashes-ok": (p: Comparison) => ({
     severity: "fine",
     text: `${p.peers.join(", ")} have the same data at revision ${p.revision}`,

@@ -22,6 +22,7 @@ export function examineCluster(facts: ClusterFacts): Finding[] {
     examineQuorum(facts),
     ...examineMembers(facts),
     ...examineData(facts),
+    ...examineCompaction(facts),
     ...examineVersions(facts),
     ...examineClocks(facts),
   ];
@@ -70,6 +71,14 @@ function examineIdentity({ servers }: ClusterFacts): Finding[] {
   if (endpoints.size <= 1) return [];
   const clusters = [...endpoints].map(([id, those]) => ({ id, endpoints: those }));
   return [finding("cluster-id-mismatch", aboutCluster, { clusters })];
+}
+
+/** A client such as Kubernetes may compact instead, so a cluster that has ever been compacted is not reported. */
+function examineCompaction({ servers }: ClusterFacts): Finding[] {
+  const reporting = servers.filter(({ setup, metrics }) => setup !== undefined && metrics !== undefined);
+  const isCompacted = ({ setup, metrics }: ServerFacts): boolean =>
+    setup!.hasAutoCompaction || (metrics!.get("etcd_debugging_mvcc_compact_revision") ?? 0) > 0;
+  return reporting.length === 0 || reporting.some(isCompacted) ? [] : [finding("compaction-missing", aboutCluster)];
 }
 
 function examineVersions({ servers }: ClusterFacts): Finding[] {

@@ -23,7 +23,7 @@ import type { Environment } from "../run-child.ts";
 import { showUnit } from "../service.ts";
 import { findUnitName, isUnitFile } from "../unit-name.ts";
 import { finding } from "./catalog.ts";
-import { examineUnits } from "./examine-units.ts";
+import { examineEnablement, examineUnits } from "./examine-units.ts";
 import { type ClusterFacts, isRunning } from "./facts.ts";
 
 export interface LocalHost {
@@ -66,7 +66,8 @@ export async function examineHost(
   host: LocalHost,
   { facts, remote }: { readonly facts: ClusterFacts; readonly remote: readonly Finding[] },
 ): Promise<Finding[]> {
-  const units = findUnitName(host.file) === undefined ? [] : await examineUnits();
+  const unit = findUnitName(host.file);
+  const units = unit === undefined ? [] : [...(await examineEnablement(unit)), ...(await examineUnits())];
   return [...(await examineRestart(host, facts)), ...(await examineStatusLine(host, remote)), ...units];
 }
 

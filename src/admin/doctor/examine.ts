@@ -31,6 +31,7 @@ export function examineServer(server: ServerFacts, cluster: ClusterFacts): Findi
     ...(server.allowsAnyOrigin ? [finding("cors-allows-all", endpoint)] : []),
     ...(status === undefined ? [finding("login-required", endpoint)] : examineErrors(server, cluster)),
     ...examineEncryption(server),
+    ...(server.setup?.isOpen ? [finding("access-unrestricted", endpoint)] : []),
     ...examineCertificate(server, cluster.now),
     ...(status === undefined ? [] : examineSpace(server)),
     // The p99 covers the whole uptime and reacts slowly, so the server's own report of a slow disk overrides it.

@@ -1,7 +1,7 @@
 // What doctor has learned from the servers.
 
 import { canonicalHost, formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
-import type { Finding } from "../../platform/base/index.ts";
+import type { Finding, MemberSetup } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Hashes } from "../observe/hashes.ts";
 import type { Metrics } from "../server-metrics.ts";
@@ -13,6 +13,7 @@ export interface ServerFacts {
   readonly isProxy: boolean;
   /** Whether an appliance runs with `--cors=*`. */
   readonly allowsAnyOrigin?: boolean;
+  readonly setup?: MemberSetup | undefined;
   /** The member ID, which is always undefined for a proxy. */
   readonly memberId: bigint | undefined;
   readonly status: etcdserverpb.StatusResponse | undefined;

@@ -40,13 +40,14 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
     fetchConditions(get).catch(() => ({ conditions: [] }) as Reported),
   ]);
   const { tls } = parseEndpoint(endpoint);
-  const { isProxy = false, allowsAnyOrigin = false, conditions } = reported;
+  const { isProxy = false, allowsAnyOrigin = false, conditions, setup } = reported;
   return {
     ...page,
     endpoint,
     isEncrypted: tls === "always" || (tls === "optional" && clientOptions.tls !== undefined),
     isProxy,
     allowsAnyOrigin,
+    setup,
     memberId: isProxy ? undefined : (status.response?.header?.memberId ?? reported.memberId),
     status: status.response,
     failure: status.failure,
@@ -119,7 +120,7 @@ async function fetchMetrics(
 }
 
 type Reported = Pick<ServerFacts, "conditions"> &
-  Partial<Pick<ServerFacts, "isProxy" | "allowsAnyOrigin" | "memberId" | "members">>;
+  Partial<Pick<ServerFacts, "isProxy" | "allowsAnyOrigin" | "memberId" | "members" | "setup">>;
 
 /** @throws {Error} without a response, or if it is malformed */
 async function fetchConditions(get: Get): Promise<Reported> {
@@ -136,5 +137,5 @@ function parseReport(report: ConditionReport): Reported {
   const members = report.members.map((member) =>
     etcdserverpb.Member.create({ ...member, id: BigInt(`0x${member.id}`) }),
   );
-  return { conditions, members, memberId: BigInt(`0x${report.memberId}`) };
+  return { conditions, members, memberId: BigInt(`0x${report.memberId}`), setup: report.setup };
 }

@@ -14,8 +14,21 @@ export const conditionsPath = "/appliance/conditions";
  */
 export type ConditionReport = { readonly conditions: readonly Finding[] } & (
   | { readonly role: "proxy" }
-  | { readonly role: "member"; readonly memberId: string; readonly members: readonly NamedMember[] }
+  | {
+      readonly role: "member";
+      readonly memberId: string;
+      readonly members: readonly NamedMember[];
+      /** Absent up to release 1.4. */
+      readonly setup?: MemberSetup;
+    }
 );
+
+/** Choices that are no faults of the member, but about which doctor advises. */
+export interface MemberSetup {
+  readonly hasAutoCompaction: boolean;
+  /** Whether other machines can use it with neither a client certificate nor a user. */
+  readonly isOpen: boolean;
+}
 
 interface NamedMember {
   /** The member ID in hexadecimal. */
@@ -76,6 +89,32 @@ const renewalObstacles = {
 
 export type RenewalObstacle = keyof typeof renewalObstacles;
 
+/** Members publish only "set" or "unset" for a path or a key. */
+function describeAlignment({ setting, peer, peerValue }: { setting: string; peer: string; peerValue: string }): string {
+  if (peerValue === "unset") return `remove ${setting} from its settings`;
+  return peerValue === "set"
+    ? `copy ${setting} from the settings of ${peer}`
+    : `set ${setting}=${peerValue} in its settings`;
+}
+
+const certificateFaults = {
+  serverAuth: "its extended key usage lacks serverAuth",
+  clientAuth: "its extended key usage lacks clientAuth",
+  host: "its SANs lack an advertised host",
+  chain: "it has no valid chain to a CA in --peer-trusted-ca-file",
+  malformed: "it is malformed",
+} as const;
+
+export type CertificateFault = keyof typeof certificateFaults;
+
+export const rejectionCatalog = {
+  "certificate-rejected": (p: { setting: string; reason: CertificateFault }) => ({
+    severity: "warning",
+    text: `new connections will reject the certificate in ${p.setting}: ${certificateFaults[p.reason] ?? p.reason}`,
+    remedy: "replace the certificate before any member restarts; the member reloads it by itself",
+  }),
+} satisfies FindingCatalog;
+
 export const mismatchCatalog = {
   "role-differs": (p: { actual: "member" | "proxy" }) => ({
     severity: "warning",
@@ -91,6 +130,7 @@ export const mismatchCatalog = {
 
 export const memberConditionCatalog = {
   ...mismatchCatalog,
+  ...rejectionCatalog,
   "admin-locked-out": () => ({
     severity: "warning",
     text: "no administrator can log in: none has a password, and --client-cert-auth is off",
@@ -164,7 +204,7 @@ export const memberConditionCatalog = {
   "setting-differs": (p: { setting: string; value: string; peer: string; peerValue: string }) => ({
     severity: "warning",
     text: `${p.setting} is ${p.value}, but ${p.peerValue} on ${p.peer}`,
-    remedy: `set ${p.setting}=${p.peerValue} in its settings and ${restartRemedy}, or change the other members`,
+    remedy: `${describeAlignment(p)} and ${restartRemedy}, or change the other members`,
   }),
   "release-differs": (p: { running: string; peer: string; peerValue: string }) => ({
     severity: "warning",

@@ -11,7 +11,7 @@ export { AcceptorCopy, type AcceptorState, type TlsClient } from "./acceptor-cop
 export type { AllowedNames, NameService } from "./admission.ts";
 export { CertReloader } from "./cert-reloader.ts";
 export { lacksUsage, matchesHost, parseSans } from "./certificate-names.ts";
-export type { TlsFiles } from "./credentials.ts";
+export { readCredentials, type TlsFiles } from "./credentials.ts";
 export { acceptPlainOrTls } from "./detect-tls.ts";
 export { TlsDialer } from "./dialer.ts";
 export {
@@ -23,6 +23,7 @@ export {
 export { isRevocationListOf, issueRevocationList } from "./issue-revocation-list.ts";
 export { deriveMachineSerial, findMachineId, isMachineId } from "./machine-id.ts";
 export { protocolOptions } from "./protocol.ts";
+export { type Expectations, listRejections, type Rejection } from "./rejections.ts";
 export type { RemoteDescription } from "./remote.ts";
 export { readRevocationList } from "./revocation-list.ts";
 export { provideSelfSigned, renewSelfSigned } from "./self-signed.ts";

@@ -7,6 +7,7 @@ const codes = `
   advertise-loopback advertise-wildcard auth-token-invalid
   bootstrap-discovery bootstrap-even bootstrap-host-unresolved bootstrap-ignored bootstrap-join
   bootstrap-join-alone bootstrap-new bootstrap-proxy bootstrap-single certificate-expired certificate-expiring
+  certificate-rejected
   certificate-host-mismatch certificate-not-yet-valid certificate-valid clock-behind-data clock-implausible clock-ok
   data-dir-conflict data-dir-damaged data-dir-empty data-dir-for-proxy
   data-dir-foreign-files data-dir-import-pending

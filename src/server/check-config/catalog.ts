@@ -7,6 +7,7 @@ import {
   findingFactory,
   humanBytes,
   mismatchCatalog,
+  rejectionCatalog,
 } from "../../platform/base/index.ts";
 import { overlapRemedy } from "../../platform/host/index.ts";
 
@@ -359,6 +360,7 @@ export const checkConfigCatalog = {
   }),
 
   ...certificateExpiryCatalog,
+  ...rejectionCatalog,
 } satisfies FindingCatalog;
 
 export const finding = findingFactory(checkConfigCatalog);

@@ -109,7 +109,7 @@ async function examineMachine(
   const findings = [
     ...(isProxy ? [] : await examineOtherMember(resolution, data.holds, service)),
     ...(await examineListeners(settings, { account, isRunning, isProxy })),
-    ...(await examineTlsFiles(resolution, { account, now, usesDiscovery })),
+    ...(await examineTlsFiles(resolution, { account, now, usesDiscovery, isProxy })),
     ...(await examineRenewal(settings, { account, isProxy })),
     ...(isProxy ? await examineHostUser(settings) : await examineLimits(settings.limitsFile, account)),
     ...(isProxy ? [] : await examineAuthToken(settings.authToken, account)),

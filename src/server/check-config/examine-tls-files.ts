@@ -13,6 +13,7 @@ import {
   type TlsFile,
   TlsFileError,
 } from "../../platform/tls/index.ts";
+import { previewRejections } from "../process/index.ts";
 import { finding } from "./catalog.ts";
 
 interface Environment {
@@ -20,6 +21,7 @@ interface Environment {
   readonly now: Date;
   /** The member has no data yet, and finds its cluster by v3 discovery. */
   readonly usesDiscovery?: boolean;
+  readonly isProxy?: boolean;
 }
 
 /** A file and its contents. */
@@ -63,6 +65,11 @@ export async function examineTlsFiles(
     } catch (error) {
       findings.push(unusable(list, error));
     }
+  }
+  const rejections = environment.isProxy ? [] : await previewRejections({ settings, provenance }, environment.now);
+  for (const rejection of rejections) {
+    // `examinePair` has reported that, and named the host.
+    if (rejection.reason !== "host") findings.push(finding("certificate-rejected", rejection.setting, rejection));
   }
   return findings;
 }

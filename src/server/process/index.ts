@@ -1,4 +1,4 @@
-export { findExposedUrl } from "./exposed-url.ts";
+export { admitsAnyHost, findExposedUrl } from "./exposed-url.ts";
 export { configErrorExitCode, FailedStarts, startServer } from "./failed-starts.ts";
 export { type Accept, acceptAt, findTransport, groupByAddress, type ListenAddress } from "./listen-addresses.ts";
 export {
@@ -6,6 +6,7 @@ export {
   type MemberTls,
   openMemberTls,
   openSide,
+  previewRejections,
   type Resolved,
   type Side,
   type TlsDeps,

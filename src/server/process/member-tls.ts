@@ -9,10 +9,14 @@ import type { EtcdMetrics } from "../../platform/host/index.ts";
 import {
   type AllowedNames,
   CertReloader,
+  type Expectations,
   listInvalidCertificates,
+  listRejections,
   type NameService,
   protocolOptions,
   provideSelfSigned,
+  type Rejection,
+  readCredentials,
   renewSelfSigned,
   TlsAcceptor,
   TlsDialer,
@@ -29,6 +33,7 @@ export interface MemberTls {
   readonly peerRoutes: PeerRoutes;
   /** Describes the invalid certificates, for systemd's status line. */
   listInvalidCertificates(): readonly string[];
+  listRejections(): readonly Rejection[];
   /** Reads all files now, changed or not. */
   reload(): Promise<void>;
   stop(): void;
@@ -71,7 +76,11 @@ export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<
     ...(isForDomain && { serverName: settings.discoverySrv }),
     clock,
   });
+  const rejections = sides
+    .filter(({ isSelfSigned }) => !isSelfSigned)
+    .map((side) => trackRejections(side, resolved, clock));
   return {
+    listRejections: () => rejections.flatMap((list) => list()),
     clients: clients && new TlsAcceptor({ ...clients, protocols: ["h2", "http/1.1"], clock, logger }),
     peers: groupListeners(settings).peer.some(isTls)
       ? new TlsAcceptor({ ...peers, ...names, protocols: ["http/1.1"], clock, logger })
@@ -90,6 +99,41 @@ export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<
       }
     },
   };
+}
+
+/** Certificates are verified once for each reload, as the conditions are listed often. */
+function trackRejections({ side, reloader }: Side, resolved: Resolved, clock: Clock): () => readonly Rejection[] {
+  const [files, expectations] = [listTlsFiles(side, resolved), findExpectations(side, resolved.settings)];
+  let rejections: readonly Rejection[] | undefined;
+  reloader.onChange(() => (rejections = undefined));
+  return () => {
+    if (expectations === undefined) return [];
+    rejections ??= listRejections({ files, credentials: reloader.current }, { ...expectations, nowMs: clock.wallMs() });
+    return rejections;
+  };
+}
+
+/** What a member would report after a start with these settings. Files that cannot be used are skipped. */
+export async function previewRejections(resolved: Resolved, now: Date): Promise<Rejection[]> {
+  const preview = async (side: Side["side"]): Promise<Rejection[]> => {
+    const [files, expectations] = [listTlsFiles(side, resolved), findExpectations(side, resolved.settings)];
+    if (expectations === undefined) return [];
+    const credentials = await readCredentials(files, { readFile, nextTurn: async () => {} }).catch(() => undefined);
+    return credentials ? listRejections({ files, credentials }, { ...expectations, nowMs: now.getTime() }) : [];
+  };
+  return [...(await preview("client")), ...(await preview("peer"))];
+}
+
+/** Undefined if the side has no TLS listener. */
+function findExpectations(side: Side["side"], settings: Settings): Expectations | undefined {
+  if (!groupListeners(settings)[side].some(isTls)) return undefined;
+  if (side === "client") {
+    return { hosts: listHosts(settings.advertiseClientUrls.filter(isTls)), sharesCas: false, isClientToo: false };
+  }
+  const hasCas = settings.peerTrustedCaFile !== "";
+  const isForDomain = settings.discoverySrv !== "" && !hasCas;
+  const hosts = isForDomain ? [] : listHosts(settings.initialAdvertisePeerUrls.filter(isTls));
+  return { hosts, sharesCas: true, isClientToo: hasCas || settings.peerClientCertAuth };
 }
 
 /**
@@ -127,16 +171,21 @@ const fileSettings = {
   },
 } as const satisfies Record<Side["side"], Record<keyof TlsFiles, keyof Settings>>;
 
+function listTlsFiles(side: Side["side"], { settings, provenance }: Resolved): TlsFiles {
+  const named = Object.entries(fileSettings[side]).flatMap(([role, name]) =>
+    settings[name] === "" ? [] : [[role, { setting: `--${provenance[name].flag}`, path: settings[name] }] as const],
+  );
+  return Object.fromEntries(named);
+}
+
 /**
  * Loads and watches the TLS files of one side. As in upstream, peers with self-signed certificates do not request
  * certificates from each other.
  */
-export async function openSide(side: Side["side"], { settings, provenance }: Resolved, deps: TlsDeps): Promise<Side> {
+export async function openSide(side: Side["side"], resolved: Resolved, deps: TlsDeps): Promise<Side> {
   const { clock, logger, metrics } = deps;
-  const named = Object.entries(fileSettings[side]).flatMap(([role, name]) =>
-    settings[name] === "" ? [] : [[role, { setting: `--${provenance[name].flag}`, path: settings[name] }] as const],
-  );
-  const given: TlsFiles = Object.fromEntries(named);
+  const { settings } = resolved;
+  const given = listTlsFiles(side, resolved);
   const isAuto = side === "client" ? settings.autoTls : settings.peerAutoTls;
   const isSelfSigned = isAuto && given.cert === undefined;
   const timers: Timer[] = [];

@@ -29,7 +29,7 @@ import { describeStart, findOtherMember, openMemberTls, startServer } from "../p
 import { checkDataDir } from "./check-data-dir.ts";
 import { readMachineFacts } from "./conditions/machine-facts.ts";
 import { MemberConditions } from "./conditions/member-conditions.ts";
-import { listMemberMismatches } from "./conditions/member-mismatches.ts";
+import { describeSetup, listMemberMismatches } from "./conditions/member-mismatches.ts";
 import { listTraits, PeerComparison } from "./conditions/peer-comparison.ts";
 import { findClusterFor } from "./find-cluster.ts";
 import { Lifecycle } from "./lifecycle.ts";
@@ -227,6 +227,8 @@ async function serveClients(parts: MemberParts): Promise<void> {
     probes,
     readMachine,
     listMismatches: () => listMemberMismatches(settings, member),
+    listRejections: () => tls.listRejections(),
+    describeSetup: () => describeSetup(settings, member),
     findRenewalObstacle: () => (settings.autoRenewCerts && certs === undefined ? "unreplaceable" : certs?.obstacle),
     countClonedProxies: () => listeners.proxyContacts.countCloned(),
   });

@@ -50,6 +50,19 @@ function adviseRenewal({ setting, holder, isCa, daysLeft }: DoctorParams["certif
 
 const reissueRemedy = "请在持有集群 CA 的成员上为它运行 etcdctl certs issue member NAME=ADDRESS，并按输出复制文件";
 
+function describeAlignment({ setting, peer, peerValue }: DoctorParams["setting-differs"]): string {
+  if (peerValue === "unset") return `请删除 ${setting}`;
+  return peerValue === "set" ? `请从 ${peer} 的设置中复制 ${setting}` : `请设置 ${setting}=${peerValue}`;
+}
+
+const certificateFaults = {
+  serverAuth: "其扩展密钥用途缺少 serverAuth",
+  clientAuth: "其扩展密钥用途缺少 clientAuth",
+  host: "其 SAN 缺少某个公布的主机",
+  chain: "它没有通向 --peer-trusted-ca-file 中任何 CA 的有效证书链",
+  malformed: "其格式有误",
+} as const;
+
 const renewalObstacles = {
   "no-ca": {
     text: "它没有 CA 的副本",
@@ -180,7 +193,23 @@ const translations: Translations = {
   }),
   "setting-differs": (p) => ({
     text: `${p.setting} 为 ${p.value}，但在 ${p.peer} 上为 ${p.peerValue}`,
-    remedy: `请设置 ${p.setting}=${p.peerValue} 并${restartRemedy}，或修改其他成员`,
+    remedy: `${describeAlignment(p)} 并${restartRemedy}，或修改其他成员`,
+  }),
+  "certificate-rejected": (p) => ({
+    text: `新连接将拒绝 ${p.setting} 中的证书：${certificateFaults[p.reason]}`,
+    remedy: "请在任何成员重启之前更换证书；成员会自动重新加载",
+  }),
+  "access-unrestricted": () => ({
+    text: "任何能访问它的主机都可以读取和修改全部数据：它既不要求客户端证书，也不要求用户",
+    remedy: "请按手册的 how-to/enable-tls.md 要求客户端证书，或启用身份验证",
+  }),
+  "compaction-missing": () => ({
+    text: "历史从未被压缩，且自动压缩已关闭：数据库将持续增长，直到拒绝写入",
+    remedy: "请在所有成员上设置 ETCD_AUTO_COMPACTION_RETENTION=24h，除非有客户端（如 Kubernetes）负责压缩",
+  }),
+  "service-not-enabled": (p) => ({
+    text: "正在运行，但机器重启后不会启动",
+    remedy: `请运行 systemctl enable ${p.unit}`,
   }),
   "release-differs": (p) => ({
     text: `运行的版本为 ${p.running}，但 ${p.peer} 运行 ${p.peerValue}`,

@@ -95,6 +95,10 @@ export class MemberStatus {
     return hasReachedTarget(cluster.versions) ? cluster.versions.downgrade.targetVersion : ownVersion;
   }
 
+  get isAuthEnabled(): boolean {
+    return this.#deps.state.auth.isEnabled;
+  }
+
   /** Whether authentication is enabled, and no user with the role root has a password. */
   get lacksAdminPassword(): boolean {
     const { auth } = this.#deps.state;

@@ -8,12 +8,14 @@ import {
   type Finding,
   formatHexId,
   listDataConditions,
+  type MemberSetup,
   type MonotonicMs,
   memberConditionCatalog,
   type RenewalObstacle,
   sortBySeverity,
 } from "../../../platform/base/index.ts";
 import { type EtcdMetrics, exportConditions } from "../../../platform/host/index.ts";
+import type { Rejection } from "../../../platform/tls/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
 import type { MachineFacts } from "./machine-facts.ts";
@@ -45,6 +47,8 @@ interface ConditionSources {
   countClonedProxies?(): number;
   findRenewalObstacle?(): RenewalObstacle | undefined;
   listMismatches?(): Finding[];
+  listRejections?(): readonly Rejection[];
+  describeSetup?(): MemberSetup;
   readMachine(): Promise<MachineFacts>;
 }
 
@@ -78,6 +82,7 @@ export class MemberConditions {
       ...this.#examineAlarms(),
       ...this.#examineNetwork(),
       ...this.#examineCertificates(),
+      ...(this.#sources.listRejections?.() ?? []).map((one) => createCondition("certificate-rejected", name, one)),
       ...(reason === undefined ? [] : [createCondition("renewal-blocked", name, { reason })]),
       ...probes.list(name, member.status.peers),
       ...(certificates === 0 ? [] : [createCondition("proxies-cloned", name, { certificates })]),
@@ -93,7 +98,9 @@ export class MemberConditions {
       clientUrls,
       isLearner,
     }));
-    return { role: "member", memberId: formatHexId(member.id), members, conditions: this.list() };
+    const setup = this.#sources.describeSetup?.();
+    const memberId = formatHexId(member.id);
+    return { role: "member", memberId, members, conditions: this.list(), ...(setup && { setup }) };
   }
 
   async #poll(): Promise<void> {

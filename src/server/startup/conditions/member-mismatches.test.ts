@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseInitialCluster, type Settings } from "../../../platform/config/index.ts";
+import { checkSettings, parseInitialCluster, type Settings } from "../../../platform/config/index.ts";
 import type { Member } from "../../core/index.ts";
-import { listMemberMismatches } from "./member-mismatches.ts";
+import { describeSetup, listMemberMismatches } from "./member-mismatches.ts";
 
 const own = { name: "m1", peerUrls: ["http://one:2380"] };
 
@@ -34,5 +34,26 @@ test("an administrator without a password is not locked out if certificates or J
   assert.deepEqual(listCodes(facts), ["admin-locked-out"]);
   for (const given of [{ clientCertAuth: true }, { authToken: "jwt,pub-key=a" }]) {
     assert.deepEqual(listCodes({ ...facts, given }), []);
+  }
+});
+
+test("a member is open if a network listener needs neither a certificate nor a user", async () => {
+  const describe = async (listen: string, { flags = [] as string[], isAuthEnabled = false } = {}) => {
+    const argv = [`--listen-client-urls=${listen}`, "--advertise-client-urls=http://localhost:2379", ...flags];
+    const { resolution } = await checkSettings({ argv, env: {}, readFile: async () => Buffer.alloc(0) });
+    return describeSetup(resolution!.settings, { status: { isAuthEnabled } } as Member);
+  };
+  const isOpen = async (...args: Parameters<typeof describe>) => (await describe(...args)).isOpen;
+  const tls = ["--cert-file=a", "--key-file=b"];
+  const mutual = { flags: [...tls, "--trusted-ca-file=c"] };
+  assert.equal(await isOpen("http://127.0.0.1:2379"), false);
+  assert.equal(await isOpen("http://0.0.0.0:2379"), true);
+  assert.equal(await isOpen("http://0.0.0.0:2379", { isAuthEnabled: true }), false);
+  assert.equal(await isOpen("https://10.0.0.1:2379", { flags: tls }), true);
+  assert.equal(await isOpen("https://10.0.0.1:2379,http://127.0.0.1:2379", mutual), false);
+  assert.equal(await isOpen("https://10.0.0.1:2379,http://10.0.0.1:4001", mutual), true);
+  for (const [retention, isOn] of Object.entries({ 0: false, "1h": true })) {
+    const flags = [`--auto-compaction-retention=${retention}`];
+    assert.equal((await describe("http://127.0.0.1:2379", { flags })).hasAutoCompaction, isOn);
   }
 });

@@ -1,7 +1,7 @@
-import { createCondition, type Finding } from "../../../platform/base/index.ts";
+import { createCondition, type Finding, type MemberSetup } from "../../../platform/base/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
 import type { Member } from "../../core/index.ts";
-import { compareCluster, compareRole } from "../../process/index.ts";
+import { admitsAnyHost, compareCluster, compareRole } from "../../process/index.ts";
 
 /** The conditions in which a member's data does not fit its settings. */
 export function listMemberMismatches(settings: Settings, { members, raft, status }: Member): Finding[] {
@@ -14,4 +14,12 @@ export function listMemberMismatches(settings: Settings, { members, raft, status
     ...(isComparable ? compareCluster(settings, status.peers) : []),
     ...(needsPassword && status.lacksAdminPassword ? [createCondition("admin-locked-out", settings.name)] : []),
   ];
+}
+
+export function describeSetup(settings: Settings, { status }: Member): MemberSetup {
+  const { kind } = settings.autoCompactionRetention;
+  return {
+    hasAutoCompaction: kind === "periodic" || kind === "revision",
+    isOpen: admitsAnyHost(settings) && !status.isAuthEnabled,
+  };
 }

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { checkSettings } from "../../../platform/config/index.ts";
 import type { PeerProbe } from "../../peer/index.ts";
-import { PeerComparison } from "./peer-comparison.ts";
+import { listTraits, PeerComparison } from "./peer-comparison.ts";
 
 const traits = { release: "1.1.0", ETCD_MAX_TXN_OPS: "128" };
 
@@ -41,4 +42,24 @@ test("a clone is reported until it has been silent for a while", async () => {
   assert.deepEqual(list(), [{ peer: "m2", address: "10.0.0.9" }]);
   await clock.advance(7_000);
   assert.deepEqual(list(), []);
+});
+
+test("a path or a key is compared by its presence, and never published", async () => {
+  const readTraits = async (...argv: string[]) =>
+    listTraits((await checkSettings({ argv, env: {}, readFile: async () => Buffer.alloc(0) })).resolution!.settings);
+  const having = (path: string) =>
+    readTraits(`--audit-log=${path}`, `--auth-token=jwt,priv-key=${path},sign-method=HS256`);
+  const [first, second, none] = [await having("/secret/a"), await having("/secret/b"), await readTraits()];
+  const advise = (own: PeerProbe["traits"], theirs: PeerProbe["traits"]) => {
+    const comparison = new PeerComparison(own, new ManualClock());
+    comparison.probed(2n, { aheadMs: 0, traits: theirs });
+    return comparison.list("m1", [{ id: 2n, name: "m2" }]).map(({ remedy }) => remedy!.replace(/ and run .*/, ""));
+  };
+  assert.doesNotMatch(JSON.stringify(first), /secret/);
+  assert.deepEqual(advise(first, second), []);
+  assert.deepEqual(advise(none, first), [
+    "copy ETCD_AUTH_TOKEN from the settings of m2",
+    "copy ETCD_AUDIT_LOG from the settings of m2",
+  ]);
+  assert.equal(advise(first, none)[1], "remove ETCD_AUDIT_LOG from its settings");
 });

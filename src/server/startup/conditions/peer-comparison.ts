@@ -10,6 +10,7 @@ import {
 } from "../../../platform/base/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
 import type { PeerProbe, ProbeListener } from "../../peer/index.ts";
+import { isTls } from "../../process/index.ts";
 
 const clockSkewMsMax = 2_000;
 /** A member that has missed three probes is left out. */
@@ -21,11 +22,13 @@ type Sample = PeerProbe & { readonly name: string };
 
 /**
  * Lists the release and the settings that should be equal on all members. If they differ, a client's result depends on
- * which member it calls or on which member leads.
+ * which member it calls or on which member leads. Traits are public, so of a path or a key they only say whether it is
+ * set.
  */
 export function listTraits(settings: Settings): ProbeListener["traits"] {
   const retention = settings.autoCompactionRetention;
   const kept = retention.kind === "revision" ? String(retention.revisions) : "0";
+  const formatPresence = (isSet: boolean): string => (isSet ? "set" : "unset");
   return {
     release: applianceVersion,
     ETCD_QUOTA_BACKEND_BYTES: String(settings.quotaBackendBytes),
@@ -36,6 +39,21 @@ export function listTraits(settings: Settings): ProbeListener["traits"] {
     ETCD_MAX_LEARNERS: String(settings.maxLearners),
     ETCD_AUTO_COMPACTION_MODE: retention.kind === "revision" ? "revision" : "periodic",
     ETCD_AUTO_COMPACTION_RETENTION: retention.kind === "periodic" ? formatGoDuration(retention.periodMs) : kept,
+    ETCD_AUTO_DISARM_QUOTA_ALARM: String(settings.autoDisarmQuotaAlarm),
+    ETCD_PRE_VOTE: String(settings.preVote),
+    ETCD_STRICT_RECONFIG_CHECK: String(settings.strictReconfigCheck),
+    ETCD_UNSAFE_NO_FSYNC: String(settings.unsafeNoFsync),
+    ETCD_ENABLE_V2: String(settings.enableV2),
+    ETCD_ENABLE_GRPC_GATEWAY: String(settings.enableGrpcGateway),
+    ETCD_GRPC_GATEWAY_CERT_AUTH: String(settings.grpcGatewayCertAuth),
+    ETCD_AUTH_TOKEN: formatPresence(settings.authToken.startsWith("jwt")),
+    ETCD_AUDIT_LOG: formatPresence(settings.auditLog !== ""),
+    ETCD_LIMITS_FILE: formatPresence(settings.limitsFile !== ""),
+    // Members that are moving to TLS differ in these on purpose.
+    ...(settings.listenClientUrls.every(isTls) && {
+      ETCD_CLIENT_CERT_AUTH: String(settings.clientCertAuth),
+      ETCD_CLIENT_CRL_FILE: formatPresence(settings.clientCrlFile !== ""),
+    }),
   };
 }
 
