@@ -41,8 +41,8 @@ test("commands converge, and report whether they have changed anything", async (
     const host = await site.addHost("n1", addresses[3]!);
     const place = ["--name", "n1", "--data-dir", host.at("data"), ...host.portFlags];
     const init = ["init", "--tls", "--cluster", `n1=${host.address}`, ...place, "ETCD_MAX_TXN_OPS=200"];
-    assert.match(await host.ctl(...init, "--dry-run"), /history grows/);
-    assert.doesNotMatch(await host.ctl(...init, "ETCD_AUTO_COMPACTION_RETENTION=1h", "--dry-run"), /history grows/);
+    assert.match(await host.ctl(...init, "--recommended=false", "--dry-run"), /history grows/);
+    assert.doesNotMatch(await host.ctl(...init, "--dry-run"), /history grows/);
     await host.ctl("certs", "init", "--dry-run");
     assert.deepEqual(readdirSync(host.directory), []);
     assert.equal((await json(host, "cluster", "host")).role, "none");

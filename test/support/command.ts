@@ -58,7 +58,8 @@ export class Conversation {
     this.#child.stdin?.write(text);
   }
 
-  endInput(): void {
+  endInput(text = ""): void {
+    if (text !== "") this.#child.stdin?.write(text);
     this.#child.stdin?.end();
   }
 

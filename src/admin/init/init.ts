@@ -112,7 +112,7 @@ export function needsNewCertificates(plan: Plan): boolean {
   return isSecure(plan) && plan.kind !== "join";
 }
 
-function planSettings(plan: Plan, joined: Joined | undefined): ConfValues {
+export function planSettings(plan: Plan, joined: Joined | undefined): ConfValues {
   switch (plan.kind) {
     case "single":
       return singleSettings(plan);

@@ -18,6 +18,8 @@ interface Written {
   readonly endpoints: string;
   /** Undefined without TLS. */
   readonly secured: TlsSetup | undefined;
+  /** False if the operator has declined the recommended settings. */
+  readonly isRecommended: boolean;
 }
 
 export function nextSteps(written: Written): string[] {
@@ -60,7 +62,7 @@ export function startCommand(file: string): string {
   return unit === undefined ? `etcd --config-file ${file}` : `systemctl enable --now ${unit}`;
 }
 
-function otherHosts(plan: ClusterPlan, { otherFiles, secured }: Written): string[] {
+function otherHosts(plan: ClusterPlan, { otherFiles, secured, isRecommended }: Written): string[] {
   const others = plan.hosts.filter(({ name }) => name !== plan.name);
   return others.flatMap((host) => {
     const path = otherFiles.get(host.name);
@@ -75,7 +77,8 @@ function otherHosts(plan: ClusterPlan, { otherFiles, secured }: Written): string
       plan.ports.peer === 2380 ? "" : ` --peer-port ${plan.ports.peer}`
     }`;
     const given = Object.entries(plan.givenSettings ?? {}).map((pair) => ` ${shellQuote(pair.join("="))}`);
-    const command = `etcdctl init${isOnNetwork(plan) ? " --tls=false" : ""} --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}${given.join("")}`;
+    const declined = `${isOnNetwork(plan) ? " --tls=false" : ""}${isRecommended ? "" : " --recommended=false"}`;
+    const command = `etcdctl init${declined} --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}${given.join("")}`;
     return [`on ${host.name} (${host.address}): ${command}`, "or set there:", ...formatSettings(plan, host)].join(
       "\n      ",
     );

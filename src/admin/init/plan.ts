@@ -213,17 +213,18 @@ export function url(
   return `${scheme}://${formatHostPort(host, port)}`;
 }
 
-/** The settings of `--recommended`, except for those that the operator has chosen. */
+/**
+ * The settings of `--recommended`, except for those that the operator has chosen. A joining member gets no retention:
+ * as the leader, it would apply it to the whole cluster.
+ */
 export function recommendSettings(plan: Plan, chosen: ConfValues): ConfValues {
   const settings: Pair[] = [["ETCD_READABLE_JOURNAL", "true"]];
   if (plan.kind === "proxy") {
     const certificates = plan.address === undefined ? undefined : plan.certificates;
     const own = url({ certificates }, { host: plan.address ?? "localhost", port: plan.ports.client });
     settings.push(["ETCD_ADVERTISE_CLIENT_URLS", own]);
-  } else {
-    settings.push(["ETCD_AUTO_DISARM_QUOTA_ALARM", "true"]);
-    if (chosen.get("ETCD_AUTO_COMPACTION_MODE") !== "revision")
-      settings.push(["ETCD_AUTO_COMPACTION_RETENTION", "24h"]);
+  } else if (plan.kind !== "join" && chosen.get("ETCD_AUTO_COMPACTION_MODE") !== "revision") {
+    settings.push(["ETCD_AUTO_COMPACTION_RETENTION", "24h"]);
   }
   return new Map(settings.filter(([variable]) => !chosen.has(variable)));
 }

@@ -44,7 +44,7 @@ async function newUser(
  * Prompts for a password twice or, with `--interactive=false`, reads the first word of standard input.
  * @throws {CliError}
  */
-async function newPassword(
+export async function newPassword(
   io: CliIo,
   { user, isInteractive }: { user: string; isInteractive: boolean },
 ): Promise<string> {

@@ -27,7 +27,14 @@ export async function createCluster(site: Site, spec: ClusterSpec): Promise<[Hos
   const list = hosts.map(({ name, addresses }) => `${name}=${addresses[0]}`).join();
   for (const host of isSecure ? [first] : hosts) {
     const place = ["--name", host.name, "--data-dir", host.at("data"), "--token", prefix];
-    await operator.must(host, ["init", "--cluster", list, ...place, ...(isSecure ? ["--tls"] : [])]);
+    await operator.must(host, [
+      "init",
+      "--recommended=false",
+      "--cluster",
+      list,
+      ...place,
+      ...(isSecure ? ["--tls"] : []),
+    ]);
   }
   for (const host of isSecure ? others : []) {
     cpSync(first.at("ca/members", host.name), host.directory, { recursive: true });

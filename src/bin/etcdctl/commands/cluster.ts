@@ -284,9 +284,12 @@ export const init: Command = {
   long: `Writes a settings file with every setting and its comment, checks it like etcd --check-config, and prints the next steps.
 Without --single, --cluster, --join or --proxy it prompts at the terminal. --force replaces an edited file and keeps a timestamped copy.
 Operands such as ETCD_ENABLE_V2=true add settings. In a URL, {address} stands for the machine's address.
---recommended sets ETCD_READABLE_JOURNAL=true. A member also gets ETCD_AUTO_COMPACTION_RETENTION=24h and
-ETCD_AUTO_DISARM_QUOTA_ALARM=true, and a proxy its own URL as ETCD_ADVERTISE_CLIENT_URLS.
+A new cluster or single member gets ETCD_READABLE_JOURNAL=true, ETCD_AUTO_COMPACTION_RETENTION=24h and a daily backup.
+A new proxy gets ETCD_READABLE_JOURNAL=true, and its own URL as ETCD_ADVERTISE_CLIENT_URLS. --recommended=false omits all that.
+A machine that is already set up keeps what it has, and a joining member never gets a retention of its own.
 For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
+With --auth and TLS, root has no password and logs in with the admin certificate. Without TLS, init prompts for a password,
+or reads it from standard input if that is no terminal.
 `,
   flags: [
     {
@@ -297,7 +300,17 @@ For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
     caFlag,
     offlineCaFlag,
     { name: "single", kind: "bool", help: "a single member" },
-    { name: "recommended", kind: "bool", help: "adds the recommended settings, unless they are given" },
+    {
+      name: "recommended",
+      kind: "bool",
+      initial: "true",
+      help: "adds the recommended settings, unless they are given, and enables the daily backup",
+    },
+    {
+      name: "auth",
+      kind: "bool",
+      help: "for a first member: also enables and starts it, adds the user root, and enables authentication",
+    },
     {
       name: "cluster",
       kind: "string",
@@ -359,7 +372,7 @@ For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
       name: "wait",
       kind: "duration",
       initial: "1h",
-      help: "with --from and --replace: how long to wait for the cluster",
+      help: "with --auth, --from and --replace: how long to wait for the cluster",
     },
   ],
   load: async () => (await import("../init/init.ts")).init,

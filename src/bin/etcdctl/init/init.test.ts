@@ -17,9 +17,12 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { rejectUnreachable } from "../../../admin/init/join-cluster.ts";
 import { startCommand } from "../../../admin/init/next-steps.ts";
+import { singleSettings } from "../../../admin/init/plan.ts";
+import { recommend } from "../../../admin/init/recommended.ts";
 import { parseHosts } from "../../../admin/init/validate.ts";
 import { fillConf, writeConf } from "../../../admin/settings/conf-file.ts";
 import { quotedValue } from "../../../admin/settings/edit-conf.ts";
+import type { MachineConfig } from "../../../admin/settings/machine-config.ts";
 import { shippedConf } from "../../../admin/settings/shipped-conf.ts";
 import { FakeServer, unaryHandler } from "../../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../../platform/cli/testing/fake-io.ts";
@@ -60,7 +63,7 @@ test("values are quoted for systemd", () => {
 
 test("a single member listens on localhost unless an address is given", async (t) => {
   const file = join(directory(t), "etcd.conf");
-  const { exitCode, stdout, stderr } = await init(["--single", "--skip-check", "--file", file]);
+  const { exitCode, stdout, stderr } = await init(["--single", "--recommended=false", "--skip-check", "--file", file]);
   assert.deepEqual({ exitCode, stderr }, { exitCode: 0, stderr: "" });
   assert.match(stdout, /^Wrote .*: a single member, default\nNote: .*RETENTION.*\nNext:\n {2}etcd --config-file /);
   assert.deepEqual(inForce(readFileSync(file, "utf8")), [
@@ -94,9 +97,11 @@ test("a proxy gets the endpoints of the cluster, and the files for them", async 
   assert.deepEqual(inForce(stdout), [
     "ETCD_DATA_DIR=/var/lib/etcd/default",
     "ETCD_LISTEN_CLIENT_URLS=http://10.0.0.9:2379,http://127.0.0.1:2379",
+    "ETCD_ADVERTISE_CLIENT_URLS=http://10.0.0.9:2379",
     "ETCD_CLIENT_CERT_FILE=/c",
     "ETCD_CLIENT_KEY_FILE=/k",
     "ETCD_TRUSTED_CA_FILE=/ca",
+    "ETCD_READABLE_JOURNAL=true",
     "ETCD_PROXY=readonly",
     "ETCD_PROXY_ENDPOINTS=https://10.0.0.1:2379,https://[fd00::2]:2379",
   ]);
@@ -145,7 +150,7 @@ test("without files for the other machines, their commands and lines are printed
   const { stdout } = await init([...given, "--file", file, "--skip-check"]);
   assert.match(
     stdout,
-    /on m1 \(10\.0\.0\.1\): etcdctl init --tls=false --cluster m1=10\.0\.0\.1,.* --name m1 --token prod .* --peer-port 3380\n/,
+    /on m1 \(10\.0\.0\.1\): etcdctl init --tls=false --cluster m1=10\.0\.0\.1,.* --name m1 --token prod .* --peer-port 3380 ETCD_READABLE_JOURNAL=true ETCD_AUTO_COMPACTION_RETENTION=24h\n/,
   );
   assert.match(stdout, /^ {6}ETCD_NAME=m3$/m);
 });
@@ -238,7 +243,7 @@ test("a repeated command keeps the scheme of a member without TLS, unless it set
   await init([...args, "--tls=false"]);
   assert.match((await init(args)).stdout, /^Nothing to do/);
   mkdirSync(join(data, "member/wal"), { recursive: true });
-  assert.match((await init([...args, "--force", "--recommended"])).stdout, /^Wrote/);
+  assert.match((await init([...args, "--force", "ETCD_ENABLE_V2=true"])).stdout, /^Wrote/);
   assert.match(readFileSync(file, "utf8"), /^ETCD_ADVERTISE_CLIENT_URLS=http:/m);
   rmSync(data, { recursive: true });
   await init([...args, "--force"]);
@@ -438,21 +443,104 @@ test("a file that is replaced several times within a second is kept each time", 
   assert.deepEqual(kept.map((name) => readFileSync(join(place, name), "utf8")).sort(), ["a", "b", "c"]);
 });
 
-test("--recommended adds the settings for the role, and operands win", async () => {
+const journal = "ETCD_READABLE_JOURNAL=true";
+const retention = "ETCD_AUTO_COMPACTION_RETENTION=24h";
+
+test("the recommended settings for the role are the default, and operands win", async () => {
   const added = async (...args: string[]) => {
     const list = async (...more: string[]) => inForce((await init([...args, ...more, "--file", "-"])).stdout);
-    const plain = await list();
-    return (await list("--recommended")).filter((line) => !plain.includes(line));
+    const plain = await list("--recommended=false");
+    assert.deepEqual(await list("--recommended"), await list());
+    return (await list()).filter((line) => !plain.includes(line));
   };
-  const journal = "ETCD_READABLE_JOURNAL=true";
-  const disarm = "ETCD_AUTO_DISARM_QUOTA_ALARM=true";
-  const retention = "ETCD_AUTO_COMPACTION_RETENTION=24h";
-  assert.deepEqual(await added("--single"), [disarm, retention, journal]);
-  assert.deepEqual(await added("--single", "ETCD_AUTO_DISARM_QUOTA_ALARM=false"), [retention, journal]);
+  assert.deepEqual(await added("--single"), [retention, journal]);
   for (const own of ["RETENTION=0", "RETENTION=", "MODE=revision"]) {
-    assert.deepEqual(await added("--single", `ETCD_AUTO_COMPACTION_${own}`), [disarm, journal]);
+    assert.deepEqual(await added("--single", `ETCD_AUTO_COMPACTION_${own}`), [journal]);
   }
   const proxy = ["--proxy", "--endpoints", "http://10.0.0.1:2379", "--client-port", "2479"];
   assert.deepEqual(await added(...proxy), ["ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2479", journal]);
   assert.equal((await added(...proxy, "--address=web1"))[0], "ETCD_ADVERTISE_CLIENT_URLS=http://web1:2479");
+});
+
+test("a command of release 1.4 that is repeated changes nothing", async (t) => {
+  const formerly = [journal, retention, "ETCD_AUTO_DISARM_QUOTA_ALARM=true"];
+  const proxy = ["--proxy", "--endpoints", "http://10.0.0.1:2379"];
+  for (const [kind, operands, flags] of [
+    [["--single"], [], []],
+    [["--cluster", "m1=127.0.0.1", "--name", "m1", "--tls"], [], []],
+    [proxy, [], []],
+    [["--single"], formerly, ["--recommended"]],
+  ] as const) {
+    const place = directory(t);
+    const args = [...kind, "--skip-check", "--file", join(place, "etcd.conf"), "--data-dir", join(place, "data")];
+    assert.match((await init([...args, "--recommended=false", ...operands])).stdout, /^Wrote/);
+    for (const force of [[], ["--force"]]) {
+      assert.match((await init([...args, ...flags, ...force])).stdout, /^Nothing to do/, `${[...kind, ...force]}`);
+    }
+  }
+});
+
+test("new settings for a member with data add a retention only on request, and keep the one that it has", async (t) => {
+  const place = directory(t);
+  const file = join(place, "etcd.conf");
+  const rewrite = async (...more: string[]) => {
+    await init(["--single", "--skip-check", "--force", "--file", file, "--data-dir", place, ...more]);
+    return inForce(readFileSync(file, "utf8")).includes(retention);
+  };
+  assert.equal(await rewrite("--recommended=false"), false);
+  mkdirSync(join(place, "member/wal"), { recursive: true });
+  assert.equal(await rewrite("--client-port=1"), false);
+  assert.equal(await rewrite("--recommended"), true);
+  assert.equal(await rewrite("--client-port=2"), true);
+});
+
+test("the daily backup is enabled for a new cluster, also after an interruption, and for nothing else", async (t) => {
+  const place = directory(t);
+  const conf = { isSetUp: true, values: new Map() } as unknown as MachineConfig;
+  const ports = { client: 2379, peer: 2380 };
+  const plan = {
+    kind: "single",
+    name: "m",
+    dataDir: place,
+    ports,
+    certificates: undefined,
+    address: undefined,
+  } as const;
+  const withValues = (givenSettings: Record<string, string>) =>
+    ({ ...conf, values: singleSettings({ ...plan, givenSettings }) }) as MachineConfig;
+  const starts = async (old?: MachineConfig, isWanted?: boolean) =>
+    (await recommend(plan, { old, isWanted })).startsBackups;
+  const [bare, recommended] = [withValues({}), withValues({ ETCD_READABLE_JOURNAL: "true" })];
+  assert.deepEqual([await starts(), await starts(recommended)], [true, true]);
+  assert.deepEqual([await starts(undefined, false), await starts(bare)], [false, false]);
+  const joining = { ...plan, kind: "join", address: "127.0.0.2", learner: false, add: false } as const;
+  assert.deepEqual(await recommend(joining, { old: undefined, isWanted: true }), {
+    settings: new Map([["ETCD_READABLE_JOURNAL", "true"]]),
+    startsBackups: false,
+  });
+  mkdirSync(join(place, "member/wal"), { recursive: true });
+  assert.deepEqual([await starts(), await starts(recommended), await starts(recommended, true)], [true, false, false]);
+});
+
+test("--auth is rejected where init cannot start a cluster, and writes nothing without a password", async (t) => {
+  const place = directory(t);
+  const file = ["--file", join(place, "etcd.conf"), "--skip-check"];
+  for (const [args, message] of [
+    [["--cluster", "a=127.0.0.1,b=127.0.0.2", "--name", "a", ...file], /needs a --cluster of one member/],
+    [["--proxy", "--endpoints", "http://127.0.0.1:1", ...file], /valid with --single and --cluster/],
+    [["--from", "m2.join", ...file], /valid with --single and --cluster/],
+    [["--single", "--file", "-"], /needs a settings file/],
+    [["--single", ...file], /password must have 1 to 72 bytes/],
+  ] as const) {
+    assert.match((await init(["--auth", ...args])).stderr, message);
+  }
+  const { stdout } = await init(["--auth", "--single", "--dry-run", ...file]);
+  assert.match(stdout, /\nWould start default\nWould add the user root, and enable authentication\n$/);
+  assert.deepEqual(readdirSync(place), []);
+});
+
+test("the commands for the other machines decline the recommended settings too", async (t) => {
+  const args = ["--cluster", "a=127.0.0.1,b=127.0.0.2", "--name", "a", "--skip-check", "--recommended=false"];
+  const { stdout } = await init([...args, "--file", join(directory(t), "etcd.conf")]);
+  assert.match(stdout, /on b \(127.0.0.2\): etcdctl init --recommended=false --cluster/);
 });

@@ -21,11 +21,13 @@ import { prepare } from "../connection.ts";
 import { confirmAndRun, readTaskOptions } from "../run-task.ts";
 import { readConnectOptions, useMemberCertificate } from "./connect.ts";
 import { readPlan } from "./plan-flags.ts";
+import { checkAuthFlag } from "./plan-services.ts";
 import { initSettings } from "./write-settings.ts";
 
-/** Runs `etcdctl init`. Without `--from` or `--replace`, it writes the settings but does not start the member. */
+/** Runs `etcdctl init`. Only `--auth`, `--from` and `--replace` start the member. */
 export async function init(invocation: CliInvocation): Promise<void> {
   const { flags } = invocation;
+  if (flags.text("from") !== "" || flags.text("replace") !== "") checkAuthFlag(flags, undefined);
   if (flags.text("from") !== "") await initFromFile(invocation);
   else if (flags.text("replace") !== "") await initReplacement(invocation);
   else await initSettings(invocation);
@@ -105,7 +107,7 @@ function readSetupOptions(invocation: CliInvocation, isRecommended = false): Set
     ...readTaskOptions(invocation),
     ...readCertPaths(flags),
     givenSettings: parseSettingOperands(invocation.args),
-    isRecommended: isRecommended || flags.bool("recommended"),
+    isRecommended: flags.isGiven("recommended") ? flags.bool("recommended") : isRecommended,
     force: flags.bool("force"),
     skipCheck: flags.bool("skip-check"),
   };

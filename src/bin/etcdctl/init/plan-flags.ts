@@ -91,8 +91,8 @@ function rejectUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
   };
   for (const [flag, by] of Object.entries(used)) {
     if (!flags.isGiven(flag) || by.includes(kind)) continue;
-    if (by.length === 0 && flags.text("replace") !== "") continue;
-    const wanted = by.length === 0 ? ["from", "replace"] : by;
+    if (by.length === 0 && (flags.text("replace") !== "" || flags.bool("auth"))) continue;
+    const wanted = by.length === 0 ? ["auth", "from", "replace"] : by;
     throw badArguments(`--${flag} is valid with --${wanted.join(" and --")}, not with --${kind}`);
   }
 }

@@ -1,6 +1,7 @@
-// etcdctl init without --from and --replace: writes settings, and starts nothing.
+// etcdctl init without --from and --replace: writes the settings. Only --auth starts the member.
 
 import { randomBytes } from "node:crypto";
+import { runTask } from "../../../admin/cluster/steps.ts";
 import {
   installConf,
   isInstalled,
@@ -11,7 +12,8 @@ import {
 import { type Joined, joinCluster } from "../../../admin/init/join-cluster.ts";
 import { nextSteps } from "../../../admin/init/next-steps.ts";
 import { describeLostSettings, parseSettingOperands } from "../../../admin/init/operator-settings.ts";
-import { type Plan, recommendSettings } from "../../../admin/init/plan.ts";
+import type { Plan } from "../../../admin/init/plan.ts";
+import { recommend } from "../../../admin/init/recommended.ts";
 import { type TlsSetup, withRenewal } from "../../../admin/init/secure-cluster.ts";
 import { parseConf } from "../../../admin/settings/edit-conf.ts";
 import { MachineConfig } from "../../../admin/settings/machine-config.ts";
@@ -30,6 +32,7 @@ import { needsTls } from "./choose-tls.ts";
 import { readConnectOptions, useMemberCertificate } from "./connect.ts";
 import { isPlanned, readPlan } from "./plan-flags.ts";
 import { promptForPlan } from "./plan-prompts.ts";
+import { checkAuthFlag, planServices } from "./plan-services.ts";
 
 const tokenBytes = 6;
 const certificatesLater =
@@ -38,9 +41,12 @@ const certificatesLater =
 const noRetention =
   "the history grows until it reaches the quota: set ETCD_AUTO_COMPACTION_RETENTION=24h on all members, unless a client compacts it, as Kubernetes does";
 
+const backupsNeedPassword = "backups need ETCDCTL_USER=root and ETCDCTL_PASSWORD in backup.conf, on every member";
+
 interface Setup {
   readonly plan: Plan;
   readonly isInteractive: boolean;
+  readonly startsBackups: boolean;
   /** The certificate of a joining member. */
   readonly secured: TlsSetup | undefined;
   /** The cluster of a joining member, before this command has changed it. */
@@ -71,11 +77,16 @@ async function readSetup(invocation: CliInvocation): Promise<Setup> {
   const makeToken = () => `etcd-${randomBytes(tokenBytes).toString("hex")}`;
   if (!flags.isGiven("tls") && (await needsTls(readPlan(flags, makeToken), flags))) flags.set("tls", "true");
   const flagged = readPlan(flags, makeToken);
-  const recommended = flags.bool("recommended") ? recommendSettings(flagged, new Map(Object.entries(operands))) : [];
-  const givenSettings = { ...Object.fromEntries(recommended), ...operands };
-  const plan = await withRenewal({ ...flagged, givenSettings }, readCertPaths(flags));
+  checkAuthFlag(flags, flagged);
+  const asked = await withRenewal({ ...flagged, givenSettings: operands }, readCertPaths(flags));
+  const { settings, startsBackups } = await recommend(asked, {
+    isWanted: flags.isGiven("recommended") ? flags.bool("recommended") : undefined,
+    old: flags.text("file") === "-" ? undefined : await MachineConfig.read(flags.text("file")),
+  });
+  const plan = { ...asked, givenSettings: { ...Object.fromEntries(settings), ...operands } };
+  const common = { plan, isInteractive, startsBackups };
   if (plan.kind !== "join") {
-    return { plan, isInteractive, secured: undefined, found: undefined, isAdding: false, join: async () => undefined };
+    return { ...common, secured: undefined, found: undefined, isAdding: false, join: async () => undefined };
   }
   const secured = await useMemberCertificate(flags, plan);
   if (!flags.isGiven("endpoints")) throw badArguments("--join needs --endpoints: a client address of a running member");
@@ -83,7 +94,7 @@ async function readSetup(invocation: CliInvocation): Promise<Setup> {
   const found = await joinCluster(connect, { ...plan, add: false });
   const isAdding = plan.add && found.memberId === undefined;
   const join = async () => (isAdding && !flags.bool("dry-run") ? joinCluster(connect, plan) : found);
-  return { plan, isInteractive, secured, found, isAdding, join };
+  return { ...common, secured, found, isAdding, join };
 }
 
 async function printSettings(invocation: CliInvocation, { plan, isAdding, join }: Setup): Promise<void> {
@@ -108,26 +119,43 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
     isTokenGenerated: flags.text("token") === "",
   });
   if (isAdding && isDryRun) reporter.info(`Would add ${plan.name} as a member`);
+  const endpoints = flags.list("endpoints").join(",");
   const listNext = (written: Pick<Parameters<typeof nextSteps>[0], "memberId" | "otherFiles" | "secured">): string[] =>
-    nextSteps({ ...written, plan, file, endpoints: flags.list("endpoints").join(",") });
-  if (isWritten) {
+    flags.bool("auth")
+      ? []
+      : nextSteps({ ...written, plan, file, endpoints, isRecommended: flags.bool("recommended") });
+  const replacement = isWritten ? undefined : await planReplacement(invocation, setup, old);
+  const services = await planServices(invocation, { ...setup, isWritten });
+  const steps = services.map(({ text }) => text);
+  const runServices = async (): Promise<void> => {
+    if (isDryRun) for (const text of steps) reporter.info(`Would ${text}`);
+    else if (flags.bool("auth") && steps.length > 0)
+      await runTask({ title: what, notes: [], steps: services }, reporter);
+    else {
+      for (const step of services) await step.run(reporter);
+      if (steps.length > 0) reporter.info("Enabled the daily backup");
+    }
+  };
+  if (replacement === undefined) {
+    const changed = isAdding || steps.length > 0;
     const memberId = (await setup.join())?.memberId;
     if (isAdding && !isDryRun) reporter.info(`Added ${plan.name} as a member`);
-    reporter.info(`${isAdding ? "" : "Nothing to do: "}${file} already has the settings of ${what}`);
+    reporter.info(`${changed ? "" : "Nothing to do: "}${file} already has the settings of ${what}`);
+    await runServices();
     // The steps of a joining member depend on the cluster, which may have added it since the first run.
     const next = plan.kind === "join" ? listNext({ memberId, otherFiles: new Map(), secured: setup.secured }) : [];
     for (const line of formatNext(next)) reporter.info(line);
-    return finish(isAdding, { file, notes: [], next });
+    return finish(changed, { file, notes: [], next });
   }
-  const conf = renderConf(plan, { joined: setup.found, now: io.date() });
-  const config = await old.replace(conf);
-  if (old.isSetUp) await checkMayReplace(invocation, setup);
-  const notes = describeLostSettings(old.values, parseConf(Buffer.from(conf)));
+  const { config, notes } = replacement;
   const origins = (await config.resolve()).resolution?.provenance;
   const isUncompacted = plan.kind !== "proxy" && /^0?$/.test(origins?.autoCompactionRetention.given ?? "");
-  const noteLines = [...notes, ...(isUncompacted ? [noRetention] : [])].map((note) => `Note: ${note}`);
+  const lacksLogin = flags.bool("auth") && plan.certificates === undefined;
+  const advice = [...(isUncompacted ? [noRetention] : []), ...(lacksLogin ? [backupsNeedPassword] : [])];
+  const noteLines = [...notes, ...advice].map((note) => `Note: ${note}`);
   if (isDryRun) {
     for (const line of [`Would write ${file}: ${what}`, ...noteLines]) reporter.info(line);
+    await runServices();
     return finish(true, { file, notes, next: [] });
   }
   const installed = await installConf(plan, {
@@ -144,11 +172,20 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
   if (kept !== undefined) reporter.info(`The old file is kept as ${kept}`);
   if (secured?.caNote !== undefined) reporter.info(secured.caNote);
   for (const line of [...noteLines, ...serviceFindings]) reporter.info(line);
+  await runServices();
   // The member is added last, because a voter that cannot start may cost the cluster its quorum.
   const memberId = (await setup.join())?.memberId;
   const next = listNext({ memberId, otherFiles, secured });
   for (const line of formatNext(next)) reporter.info(line);
   finish(true, { file, notes, next });
+}
+
+/** @returns the new settings, and notes about those that are lost */
+async function planReplacement(invocation: CliInvocation, setup: Setup, old: MachineConfig) {
+  const conf = renderConf(setup.plan, { joined: setup.found, now: invocation.io.date() });
+  const config = await old.replace(conf);
+  if (old.isSetUp) await checkMayReplace(invocation, setup);
+  return { config, notes: describeLostSettings(old.values, parseConf(Buffer.from(conf))) };
 }
 
 function formatNext(steps: readonly string[]): string[] {

@@ -11,9 +11,12 @@
       If this member has never run, start it with systemctl start etcd.
     quiet: true
 
+# The recommended settings are operands, because etcd_backup_enabled decides about the backups.
 - name: Create the CA and the first member
   etcdctl:
-    argv: "{{ ['init', '--tls', '--cluster', etcd_host.operand, '--name', etcd_name, '--data-dir', etcd_data_dir] + etcd_port_flags }}"
+    argv: "{{ ['init', '--tls', '--cluster', etcd_host.operand, '--name', etcd_name, '--data-dir', etcd_data_dir] + etcd_port_flags + etcd_recommended }}"
+  vars:
+    etcd_recommended: [--recommended=false, ETCD_AUTO_COMPACTION_RETENTION=24h, ETCD_READABLE_JOURNAL=true]
   when: etcd_has_commands and inventory_hostname == etcd_survey.coordinator
 
 - name: Start the first member
