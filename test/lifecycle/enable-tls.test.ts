@@ -10,6 +10,7 @@ import { restartCommand } from "../admin/cluster/restart-command.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { runCommand } from "../support/command.ts";
 import { commandTimeoutMs, type Host, hangTimeout } from "../support/hosts/host.ts";
+import { startSsh } from "../support/hosts/ssh.ts";
 import { Site } from "./site.ts";
 import { Writer } from "./writer.ts";
 
@@ -35,17 +36,17 @@ async function checkExposedProxy(proxy: Host, useFile: readonly string[]) {
 async function prepare(t: TestContext, size: number) {
   const site = await Site.create(t, { isPlain: true, size });
   const first = site.members[0]!;
-  const ssh = await restartCommand(t, async (name) => {
-    const host = [...site.members, site.proxy].find((one) => one.name === name)!;
-    const useFile = ["init", "--from", first.at(`${name}.join`), "--yes"];
-    if (host === site.proxy) await checkExposedProxy(host, useFile);
-    await host.ctl(...useFile);
-    await restart(host);
+  const sshFlags = await startSsh(t, {
+    find: (name) => [...site.members, site.proxy].find((one) => one.name === name),
+    restart,
+    async uses(host, args) {
+      if (host === site.proxy) await checkExposedProxy(host, args);
+    },
   });
   const local = await restartCommand(t, () => restart(first));
   const command = ["cluster", "enable-tls", "--out", first.directory, "--restart-command", local, "--yes"];
   await eventually("the proxy is known", async () => (await first.ctl("cluster", "proxies")).includes("connected"));
-  return { site, command, sshFlags: ["--ssh-command", `${ssh} --`] };
+  return { site, command, sshFlags };
 }
 
 test("the cluster ends as init --tls would have made it, and plain clients work until the last step", async (t) => {

@@ -1,7 +1,5 @@
 // etcdctl cluster add-proxy: a join file for each host that runs a proxy.
 
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback, urlHost } from "../../platform/address/index.ts";
 import { etcdErrors, withTls } from "../../platform/base/index.ts";
@@ -14,26 +12,28 @@ import { parseCertificates } from "../certs/holder-files.ts";
 import { listMachines, unknownUsage } from "../certs/machines.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
 import { AdminError, invalidArgument } from "../error.ts";
+import { localizeSettings, type PortableSettings } from "../init/operator-settings.ts";
 import type { Host } from "../init/plan.ts";
 import { checkPort } from "../init/validate.ts";
 import { known } from "../observe/fact.ts";
-import type { MemberReport } from "../observe/member-report.ts";
+import { formatNames, type MemberReport } from "../observe/member-report.ts";
 import { revokeMachinesStep } from "./actions/revoke.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
-import { type ProxyJoinFile, readJoinFile, writeJoinFile } from "./join-file.ts";
+import { type ProxyJoinFile, readJoinFile } from "./join-file.ts";
 import { type ListedProxy, listProxies } from "./list-proxies.ts";
-import { checkMachines, issueForMachines, type Machine } from "./machine-certificates.ts";
-import { joinInstructions, pathOf } from "./machine-files.ts";
+import { checkMachines, deleteCopies, issueForMachines, type Machine } from "./machine-certificates.ts";
 import { observeCluster } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
+import { OtherMachines } from "./other-machines.ts";
 import type { Task } from "./steps.ts";
 import { isMovingToTls } from "./tls-settings.ts";
 
 interface AddProxyOptions
   extends CertPaths,
-    Pick<JoinFileOptions, "now" | "outDirectory">,
+    Pick<JoinFileOptions, "env" | "now" | "outDirectory" | "sshCommand">,
     Pick<ProxyJoinFile, "port" | "dataDir" | "isReadonly" | "isRecommended"> {
   readonly hosts: readonly Host[];
+  readonly givenSettings: PortableSettings;
   /** Whether the proxies also serve other machines. */
   readonly isExposed: boolean;
   /** The user of local calls without a token. */
@@ -77,13 +77,25 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   for (const one of outdated)
     notes.push(`${one.name} loses the user ${findHostUser(one.hosts)}, and cannot connect until it has its new file`);
   const describe = ({ name, address }: Host): Described => {
-    const optional = { ...(isExposed && { address }), ...(isRecommended && { isRecommended }) };
+    const settings = localizeSettings(options.givenSettings, address);
+    const optional = {
+      ...(isExposed && { address }),
+      ...(isRecommended && { isRecommended }),
+      ...(settings.size > 0 && { settings: Object.fromEntries(settings) }),
+    };
     return { format: 2, name, ...optional, dataDir, port, endpoints, isReadonly };
   };
-  const current = await selectCurrentFiles(hosts.map(describe), { members, options, ca });
+  const others = new OtherMachines(options);
+  const current = others.hasSsh
+    ? await selectSetUp(hosts, { describe, members, options, others })
+    : await selectCurrentFiles(hosts.map(describe), { members, options, ca, others });
   const added = hosts.filter(({ name }) => !current.includes(name) || outdated.some((one) => one.name === name));
-  const listPaths = (some: readonly Host[]): string => some.map((host) => pathOf(options, host)).join(", ");
-  const details = { files: Object.fromEntries(hosts.map((host) => [host.name, pathOf(options, host)])) };
+  const listPaths = (some: readonly Host[]): string => some.map((host) => others.pathOf(host)).join(", ");
+  const files = others.hasSsh ? [] : hosts.map((host) => [host.name, others.pathOf(host)]);
+  const details = { files: Object.fromEntries(files) };
+  if (added.length === 0 && others.hasSsh) {
+    return { title: `these hosts are proxies: ${formatNames(hosts)}`, notes: [], steps: [], details };
+  }
   if (added.length === 0)
     return { title: `these files are current: ${listPaths(hosts)}`, notes: [], steps: [], details };
   const sans = hostUser === undefined ? [] : [formatHostUserSan(hostUser)];
@@ -98,18 +110,20 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
     steps: [
       ...(outdated.length === 0 ? [] : [revokeMachinesStep({ ids: outdated.map(({ id }) => id) }, { options })]),
       {
-        text: `write ${listPaths(added)}${isSecure ? ", with the certificates" : ""}`,
+        text: others.hasSsh
+          ? `set up and start the proxy on ${added.map(({ name, address }) => `${name} (${address})`).join(", ")}`
+          : `write ${listPaths(added)}${isSecure ? ", with the certificates" : ""}`,
         // The operator may move a file as soon as its instructions are printed.
         recurs: true,
         async run(reporter) {
           const issued = isSecure ? await issueForMachines(options, machines) : undefined;
           for (const host of added) {
             const certificates = issued?.get(host.name)?.certificates ?? {};
-            await writeJoinFile(pathOf(options, host), { ...describe(host), certificates });
+            await others.store({ ...describe(host), certificates });
             // Only the join file keeps the proxy's private key.
-            if (isSecure) await rm(join(options.caDirectory, "proxies", host.name, "pki"), { recursive: true });
-            for (const line of joinInstructions(options, host)) reporter.info(line);
+            if (isSecure) await deleteCopies(options, { kind: "proxy", name: host.name });
           }
+          for (const host of added) await others.deliver(host, reporter);
           return undefined;
         },
       },
@@ -140,21 +154,38 @@ async function checkHostUser(
 
 type Described = Omit<ProxyJoinFile, "certificates">;
 
+interface Selection {
+  readonly members: readonly MemberReport[];
+  readonly options: AddProxyOptions;
+  readonly others: OtherMachines;
+}
+
+/** Checks every host. @returns the names of those that run with these settings, and are connected as intended */
+async function selectSetUp(
+  hosts: readonly Host[],
+  { describe, members, options, others }: Selection & { describe(host: Host): Described },
+): Promise<string[]> {
+  const { proxies } = await listProxies(members, options);
+  const names: string[] = [];
+  for (const host of hosts) {
+    const { changed } = (await others.checkFile(host, { ...describe(host), certificates: {} }))!;
+    const listed = proxies.find(({ name, isConnected }) => name === host.name && isConnected);
+    if (!changed && listed !== undefined && (listed.hostUser ?? undefined) === options.hostUser) names.push(host.name);
+  }
+  return names;
+}
+
 /** The names of the proxies whose join files exist, with these settings and a usable certificate. */
 async function selectCurrentFiles(
   wanted: readonly Described[],
-  {
-    members,
-    options,
-    ca,
-  }: { readonly members: readonly MemberReport[]; readonly options: AddProxyOptions; readonly ca: CaState | undefined },
+  { members, options, ca, others }: Selection & { readonly ca: CaState | undefined },
 ): Promise<string[]> {
   const names: string[] = [];
   let proxies: readonly ListedProxy[] | undefined;
   for (const described of wanted) {
     const { name } = described;
-    const file = await readJoinFile(pathOf(options, described)).catch(() => undefined);
-    if (file === undefined || !isDeepStrictEqual(file, { ...described, certificates: file.certificates })) continue;
+    const file = await readJoinFile(others.pathOf(described)).catch(() => undefined);
+    if (file?.format !== 2 || !isDeepStrictEqual(file, { ...described, certificates: file.certificates })) continue;
     if (described.endpoints[0]!.startsWith("https:")) {
       proxies ??= (await listProxies(members, options)).proxies;
       const record = ca && findUsableRecord(file, { ca, now: options.now() });

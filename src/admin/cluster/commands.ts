@@ -14,12 +14,12 @@ import { listLeft } from "./confirm-outcome.ts";
 import { listTargets, planTlsMove, type TlsMoveOptions } from "./enable-tls.ts";
 import { type GrowOptions, isAwaited, isOnLoopback, listUnadded, planGrow, selectMissing } from "./grow.ts";
 import { isSetUpAs, rejectOtherMember } from "./local-member.ts";
-import { pathOf } from "./machine-files.ts";
 import { type MoveOptions, planMove } from "./move.ts";
 import { observeCluster } from "./observe-cluster.ts";
 import { findTlsRoute } from "./observe-tls.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
-import { prepareTask } from "./prepare-task.ts";
+import { OtherMachines, type RemoteOptions } from "./other-machines.ts";
+import { createContext, prepareTask } from "./prepare-task.ts";
 import { listUnrecovered, locateRecoveryProgress, planRecovery, type RecoverOptions } from "./recover.ts";
 import { locateRemovalProgress, planRemoval, type RemoveOptions } from "./remove.ts";
 import { formatOwnPeerUrl, locateReplaceProgress, planReplacement } from "./replace.ts";
@@ -30,7 +30,10 @@ import type { Task } from "./steps.ts";
 
 const healthy = { healthyWithinMs: initialCheckMs };
 
-type Options<Own> = Own & LocalOptions & RestarterOptions;
+type Options<Own> = Own & LocalOptions & RestarterOptions & RemoteOptions;
+
+/** `address` is the new one of a member that listens only on loopback; empty to detect it. */
+export type FullGrowOptions = Options<GrowOptions & { readonly address: string }>;
 
 export async function prepareRemoval(access: ClusterAccess, options: RemoveOptions & LocalOptions): Promise<Task> {
   const seen = await observeCluster(access, options, {
@@ -52,11 +55,7 @@ function observeCa(options: LocalOptions): Promise<Fact<boolean>> {
   return observe(options.caDirectory, async () => hasCaIn((await locateCa(options)).directory));
 }
 
-/** @param options.address - The new address of a member that listens only on loopback; empty to detect it. */
-export async function prepareGrow(
-  access: ClusterAccess,
-  options: Options<GrowOptions & { readonly address: string }>,
-): Promise<Task> {
+export async function prepareGrow(access: ClusterAccess, options: FullGrowOptions): Promise<Task> {
   const { address, hosts } = options;
   // A cluster that has grown need not be healthy.
   let seen = await observeCluster(access, options, { members: "any" });
@@ -70,7 +69,7 @@ export async function prepareGrow(
     isDetected ? findSourceAddress(hosts[0]!.address) : address,
   );
   const listWritten = async (): Promise<string[]> => {
-    const exist = await Promise.all(hosts.map((host) => pathExists(pathOf(options, host))));
+    const exist = await Promise.all(hosts.map((host) => pathExists(new OtherMachines(options).pathOf(host))));
     return hosts.filter((_, at) => exist[at]).map(({ name }) => name);
   };
   const written = await observe(options.outDirectory, listWritten);
@@ -112,6 +111,10 @@ export async function prepareRestart(
   const look = () => observeCluster(access, options, { members: healthy, facts: ["processes", "clusterVersion"] });
   const seen = await look();
   const task = await prepareTask(planRestart(seen, options), access, options);
+  const { restarter } = await createContext(access, options);
+  for (const member of known(seen.members)) {
+    await restarter.check(member, known(seen.processes).get(member.id)!.isAppliance);
+  }
   return { ...task, listUnmet: async () => listOutdated(seen, await look()) };
 }
 

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { includesUrl } from "../../platform/address/index.ts";
 import type { ClusterMember } from "../../platform/base/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
+import { planBackupSetup } from "../backup/cluster-backups.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import type { JoinPlan } from "../init/plan.ts";
@@ -18,7 +19,7 @@ import type { ConfValues } from "../settings/edit-conf.ts";
 import { findUnitName } from "../unit-name.ts";
 import { editAddresses } from "./edit-addresses.ts";
 import { finishSetup } from "./finish-setup.ts";
-import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
+import { formatPeerUrl, type JoinFile, type Trial, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import {
   addressSettings,
   clearData,
@@ -35,14 +36,14 @@ import { planRewrite } from "./rewrite-settings.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** @throws {AdminError} */
-export async function planFromFile(file: JoinFile, options: SetupOptions): Promise<Task> {
+export async function planFromFile(file: JoinFile & Trial, options: SetupOptions): Promise<Task> {
   const { settingsFile } = options;
   const plan = toJoinPlan(file, settingsFile);
   await rejectOtherMember(options, plan.name);
   const files = { ...file.certificates, ...file.identities };
   const hasFiles = Object.keys(files).length > 0;
   const tls = tlsOfMember(plan);
-  if (!hasFiles && tls !== undefined && !(await pathExists(tls.certFile))) {
+  if (!hasFiles && !file.isTrial && tls !== undefined && !(await pathExists(tls.certFile))) {
     const command = `etcdctl certs issue member ${plan.name}=${plan.address}`;
     throw invalidArgument(`there is no ${tls.certFile} yet: run "${command}" on the machine with the CA`);
   }
@@ -65,7 +66,7 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
     const text = `the join file is for another cluster than the data in ${plan.dataDir}, of cluster ${ids.clusterId}`;
     throw new AdminError(`${text}: check on which machine the file was written`);
   }
-  const checks = { ...options, writesCertificates: written.length > 0 };
+  const checks = { ...options, writesCertificates: written.length > 0 || file.isTrial === true };
   if (file.moved !== undefined) {
     if (isSetUp && written.length === 0 && (await isMoveRecorded(file, tls)))
       return { title: done, notes: [], steps: [] };
@@ -82,6 +83,8 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   // A member that has joined keeps its certificates. They may have been reissued for a later move, and the certificates
   // in this join file may have been issued for an earlier machine.
   if (isSetUp && (await hasJoined(file, plan))) return finishSetup({ ...setup, notes: [], steps: [] }, options);
+  // They come before the start, since a member that has joined keeps its settings when the command is repeated.
+  const backups = file.backups === undefined ? [] : await planBackupSetup(file.backups, options);
   const clearsData = await hasData(plan.dataDir, settingsFile);
   const listed = cluster?.members.find(({ peerUrls }) => includesUrl(peerUrls, formatPeerUrl(file)));
   const isOwnData = listed !== undefined && listed.id.toString(16) === ids?.memberId;
@@ -101,7 +104,7 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
     recurs: findUnitName(settingsFile) === undefined,
     run: (reporter) => joinWhenAdded(file, plan, { ...options, reporter }),
   };
-  return finishSetup({ ...setup, notes: [], steps: [...written, joining] }, options);
+  return finishSetup({ ...setup, notes: [], steps: [...written, joining, ...backups] }, options);
 }
 
 /** The cluster lists a member by its name once it has started with its present data. */

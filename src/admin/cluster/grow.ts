@@ -10,9 +10,9 @@ import { type Fact, known } from "../observe/fact.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import { formatNames } from "../observe/member-report.ts";
 import type { ConfValues } from "../settings/edit-conf.ts";
+import { toNewMember } from "./actions/add-member.ts";
 import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
 import { addressSettings, type LocalMember, parsePort } from "./local-member.ts";
-import { toNewMember } from "./machine-files.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
@@ -30,6 +30,8 @@ export interface GrowOptions extends Pick<JoinFileOptions, "settingsFile" | "out
   readonly waits: boolean;
   /** Whether --tls=false is given. */
   readonly allowsPlain: boolean;
+  /** Whether the machines may have the data of former members, which is then moved aside. */
+  readonly replacesData?: boolean;
 }
 
 export interface GrowObservation extends Observation {
@@ -39,7 +41,7 @@ export interface GrowObservation extends Observation {
   readonly written: Fact<readonly string[]>;
 }
 
-function isAt({ peerUrls }: MemberReport, address: string, ports: GrowOptions["ports"]): boolean {
+export function isAt({ peerUrls }: MemberReport, address: string, ports: GrowOptions["ports"]): boolean {
   const urls = [true, false].map((isSecure) => urlAt(address, ports.peer, isSecure));
   return peerUrls.some((url) => includesUrl(urls, url));
 }
@@ -75,7 +77,7 @@ export function planGrow(seen: GrowObservation, options: GrowOptions): Plan {
 }
 
 function planAdditions(seen: GrowObservation, options: GrowOptions): Plan {
-  const { hosts, outDirectory, settingsFile, waits } = options;
+  const { hosts, settingsFile, waits } = options;
   const [listed, own] = [known(seen.members), known(seen.own)];
   const members = listed.filter((member) => !isAwaited(member, hosts));
   rejectDuringTlsMove(own);
@@ -98,15 +100,14 @@ function planAdditions(seen: GrowObservation, options: GrowOptions): Plan {
       certified: grown.isSecure ? grown.ownAddress : undefined,
     });
   }
-  if (unused.length > 0)
-    steps.push({ kind: "write-join-files", files: unused, outDirectory, hasOwn: own !== undefined });
+  if (unused.length > 0) steps.push({ kind: "write-join-files", files: unused, hasOwn: own !== undefined });
   if (opening && grown.ownAddress !== undefined) {
     const { isSecure, ownAddress: address } = grown;
     const move = ([former]: readonly string[]): string => urlAt(address, parsePort(former!), isSecure);
     const urls = { peerUrl: move(opening.member.peerUrls), clientUrl: move(opening.member.clientUrls) };
     steps.push({ kind: "listen-on-address", ...opening, address, ...urls });
   }
-  for (const file of files) steps.push({ kind: waits ? "add-member" : "add-learner", ...toNewMember(options, file) });
+  for (const file of files) steps.push({ kind: waits ? "add-member" : "add-learner", ...toNewMember(file) });
   return {
     title: `Grow the cluster of ${formatNames(members)} by ${formatNames(hosts)}`,
     notes: growNotes(grown),
@@ -126,9 +127,10 @@ interface GrowthPlan {
 }
 
 function plannedCluster(
-  { allowsPlain, dataDir, hosts, ports }: GrowOptions,
+  options: GrowOptions,
   { members, own, address: reachable }: Pick<GrowthPlan, "members" | "own"> & { readonly address: Fact<string> },
 ): GrowthPlan {
+  const { allowsPlain, hosts, ports } = options;
   const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
   checkPorts(ports);
   const hidden = areAllLocal(hosts) ? undefined : members.find(isOnLoopback);
@@ -146,19 +148,7 @@ function plannedCluster(
   const urlsOf = (member: MemberReport) =>
     member === hidden ? [urlAt(ownAddress!, parsePort(member.peerUrls[0]!), isSecure)] : member.peerUrls;
   const peerUrls = members.flatMap(urlsOf);
-  const files = hosts.map(
-    ({ name, address }): JoinFile => ({
-      format: 1,
-      name,
-      address,
-      dataDir,
-      ports,
-      isSecure,
-      peerUrls,
-      certificates: {},
-      replacesData: false,
-    }),
-  );
+  const files = buildJoinFiles(options, peerUrls).map((file) => ({ ...file, isSecure }));
   for (const file of files) checkNameIsFree(file, members, formatPeerUrl(file));
   const initialCluster = [
     ...members.flatMap((member) => urlsOf(member).map((peerUrl) => `${member.name}=${peerUrl}`)),
@@ -167,6 +157,16 @@ function plannedCluster(
       .map((file) => `${file.name}=${formatPeerUrl(file)}`),
   ].join(",");
   return { isSecure, members, own, ownAddress, files, initialCluster };
+}
+
+/** @param peerUrls - Those of the present members. */
+export function buildJoinFiles(
+  { dataDir, hosts, ports, replacesData = false }: GrowOptions,
+  peerUrls: readonly string[],
+): JoinFile[] {
+  const isSecure = peerUrls.every((url) => url.startsWith("https:"));
+  const shared = { dataDir, ports, isSecure, peerUrls, certificates: {}, replacesData };
+  return hosts.map(({ name, address }) => ({ format: 1, name, address, ...shared }));
 }
 
 export function isOnLoopback({ peerUrls }: MemberReport): boolean {
@@ -183,7 +183,7 @@ function checkNameIsFree({ name, address }: JoinFile, members: readonly MemberRe
   if (taken === undefined || includesUrl(taken.peerUrls, peerUrl)) return;
   const text = `${name} is already a member, at ${taken.peerUrls.join(", ")}`;
   if (taken.peerUrls.map(urlHost).includes(address)) throw new AdminError(`${text}: give its port with --peer-port`);
-  throw new AdminError(`${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
+  throw new AdminError(`${text}: to replace it, run etcdctl cluster replace ${name}=${address}`);
 }
 
 function growNotes({ initialCluster, members, own, ownAddress }: GrowthPlan): string[] {

@@ -8,6 +8,7 @@ import { errorMessage } from "../../platform/base/index.ts";
 import { decodeFileText, isMisdecoded } from "../../platform/config/index.ts";
 import { makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import type { MovedPeers } from "../../store/datadir/layout/index.ts";
+import { type PortableBackups, validatePortableBackups } from "../backup/cluster-backups.ts";
 import { filesIn } from "../certs/holder-files.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -37,7 +38,9 @@ export interface JoinFile {
   readonly identities?: EmbeddedFiles;
   /** The settings that the operator has chosen for the member that wrote the file. */
   readonly settings?: PortableSettings;
-  /** Whether the machine may hold data of the abandoned cluster, which is then moved aside. */
+  /** The backups of that member. They may include the credentials of a bucket. */
+  readonly backups?: PortableBackups;
+  /** Whether the machine may hold the data of a former member, which is then moved aside. */
   readonly replacesData: boolean;
   /** All members with their addresses. Set only for a member that keeps its data and changes its address. */
   readonly movedCluster?: string;
@@ -58,6 +61,8 @@ export interface ProxyJoinFile {
   readonly isReadonly: boolean;
   /** Acts like `init --recommended`. */
   readonly isRecommended?: boolean;
+  /** Further settings that the operator has given. */
+  readonly settings?: PortableSettings;
   /** Empty without TLS. */
   readonly certificates: EmbeddedFiles;
 }
@@ -77,8 +82,26 @@ export interface TlsJoinFile {
   readonly certificates: EmbeddedFiles;
 }
 
-/** A trial has no certificates, and serves only for `--dry-run`. */
-export type AnyJoinFile = (JoinFile | ProxyJoinFile | TlsJoinFile) & { readonly isTrial?: boolean };
+/** The join file of `cluster set`. */
+export interface SettingsJoinFile {
+  readonly format: 4;
+  readonly name: string;
+  readonly address: string;
+  /** In hex. */
+  readonly clusterId: string;
+  /** An empty value unsets. */
+  readonly settings: PortableSettings;
+  readonly backups?: PortableBackups;
+  /** Whether the member restarts even if it has these settings, because the command waits for that. */
+  readonly alwaysRestarts?: boolean;
+}
+
+export type AnyJoinFile = (JoinFile | ProxyJoinFile | TlsJoinFile | SettingsJoinFile) & Trial;
+
+export interface Trial {
+  /** A trial has no certificates, and serves only for `--dry-run`. */
+  readonly isTrial?: boolean;
+}
 
 /** The file may contain a private key. */
 const fileMode = 0o600;
@@ -108,7 +131,7 @@ export async function readJoinFile(path: string): Promise<AnyJoinFile> {
   } catch (error) {
     throw wrong(errorMessage(error));
   }
-  if (![1, 2, 3].includes(file?.format)) throw wrong("its format is unknown");
+  if (![1, 2, 3, 4].includes(file?.format)) throw wrong("its format is unknown");
   const reason = validateFile(file);
   if (reason !== undefined) throw wrong(reason);
   parseHosts(`${file.name}=${file.address ?? "localhost"}`, path);
@@ -116,6 +139,7 @@ export async function readJoinFile(path: string): Promise<AnyJoinFile> {
 }
 
 function validateFile(file: AnyJoinFile): string | undefined {
+  if (file.format === 4) return typeof file.clusterId === "string" ? validateSettings(file) : "settings are missing";
   if (file.format !== 3) return file.format === 1 ? validateMemberFile(file) : validateProxyFile(file);
   const { certificates, change, endpoints, name } = file;
   const isComplete =
@@ -133,18 +157,23 @@ function validateMemberFile(file: JoinFile): string | undefined {
   const areTexts = [name, address, dataDir, ...(peerUrls ?? [0])].every((x) => typeof x === "string");
   if (!areTexts || !Number.isInteger(ports?.client) || !Number.isInteger(ports?.peer)) return "settings are missing";
   if (typeof (file.movedCluster ?? "") !== "string") return "movedCluster is not a string";
-  const isSetting = ([variable, value]: [string, unknown]) => /^ETCD_\w+$/.test(variable) && typeof value === "string";
-  if (!Object.entries(file.settings ?? {}).every(isSetting)) return "its settings are not variables with strings";
   const moved = Object.values(file.moved ?? {});
   if (!moved.every(({ from, to }) => Array.isArray(from) && Array.isArray(to))) return "moved has no URLs";
-  return validateEmbedded({ ...certificates, ...identities }, listMemberFiles(name));
+  return validateSettings(file) ?? validateEmbedded({ ...certificates, ...identities }, listMemberFiles(name));
 }
 
-function validateProxyFile({ certificates, dataDir, endpoints, name, port }: ProxyJoinFile): string | undefined {
+function validateSettings({ settings = {}, backups }: Pick<JoinFile, "settings" | "backups">): string | undefined {
+  const isSetting = ([variable, value]: [string, unknown]) => /^ETCD_\w+$/.test(variable) && typeof value === "string";
+  if (!Object.entries(settings).every(isSetting)) return "its settings are not variables with strings";
+  return backups === undefined ? undefined : validatePortableBackups(backups);
+}
+
+function validateProxyFile(file: ProxyJoinFile): string | undefined {
+  const { certificates, dataDir, endpoints, name, port } = file;
   const hasEndpoints = Array.isArray(endpoints) && endpoints.length > 0;
   const areTexts = hasEndpoints && [name, dataDir, ...endpoints].every((x) => typeof x === "string");
   if (!areTexts || !Number.isInteger(port) || !(certificates instanceof Object)) return "settings are missing";
-  return validateEmbedded(certificates, [`${name}-proxy.pem`]);
+  return validateSettings(file) ?? validateEmbedded(certificates, [`${name}-proxy.pem`]);
 }
 
 function validateEmbedded(files: EmbeddedFiles, ownNames: readonly string[]): string | undefined {

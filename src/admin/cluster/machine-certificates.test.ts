@@ -66,7 +66,11 @@ test("the copies of a member's keys are deleted, unless it may run from them", a
     options,
     names.map((name) => ({ name, kind: "member", hosts: ["10.0.0.2"], keepsHosts: false })),
   );
-  await writeFile(join(options.caDirectory, "members/m3/etcd.conf"), "");
+  await writeFile(
+    join(options.caDirectory, "members/m3/etcd.conf"),
+    `ETCD_KEY_FILE=${options.caDirectory}/members/m3/pki/m3.key`,
+  );
+  await writeFile(join(options.caDirectory, "members/m2/etcd.conf"), "ETCD_KEY_FILE=/etc/etcd/pki/m2.key");
   for (const name of ["m1", "m2", "m2", "m3"]) await deleteCopies(options, { name });
   const keys = globSync("**/m?.key", { cwd: directory });
   assert.deepEqual(keys.sort(), ["ca/members/m3/pki/m3.key", "ca/members/m4/pki/m4.key", "pki/m1.key"]);

@@ -1,8 +1,8 @@
 // Certificates that go to other machines in join files.
 
-import { rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { pathExists, readTrusted } from "../../platform/host/index.ts";
+import { readTrusted } from "../../platform/host/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { CaFile } from "../certs/ca-file.ts";
@@ -77,12 +77,17 @@ export async function issueForMachines(
  */
 export async function deleteCopies(
   { caDirectory }: CertPaths,
-  { name, keyFile }: { readonly name: string; readonly keyFile?: string | undefined },
+  {
+    kind,
+    name,
+    keyFile,
+  }: { readonly kind?: Machine["kind"]; readonly name: string; readonly keyFile?: string | undefined },
 ): Promise<void> {
   if (keyFile !== undefined) await rm(keyFile, { force: true });
-  const directory = join(caDirectory, "members", name);
+  const directory = join(caDirectory, kind === "proxy" ? "proxies" : "members", name);
   // `init --cluster` also writes settings there, and a member on this machine may run from them.
-  if (await pathExists(join(directory, "etcd.conf"))) return;
+  const settings = await readFile(join(directory, "etcd.conf"), "utf8").catch(() => "");
+  if (settings.includes(join(directory, "pki"))) return;
   await rm(join(directory, "pki"), { recursive: true, force: true });
 }
 

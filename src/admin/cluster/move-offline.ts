@@ -30,9 +30,9 @@ import { editAddresses } from "./edit-addresses.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, startLocalMember } from "./local-member.ts";
 import { certifyOwnAddress, deleteCopies } from "./machine-certificates.ts";
-import { joinInstructions } from "./machine-files.ts";
 import { buildMoves, type Destination, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
+import { OtherMachines } from "./other-machines.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** How long to wait for a process that holds the data directory to respond at its peer address. */
@@ -57,6 +57,7 @@ export async function planOfflineMove(options: JoinFileOptions & Destination): P
   }
   await checkNoQuorum(settings, own);
   const others = files.filter((file) => file !== own);
+  const machines = new OtherMachines(options);
   return {
     title: `Bring ${settings.name} back at ${own.address}`,
     notes: stayingNotes(members, hosts),
@@ -68,15 +69,10 @@ export async function planOfflineMove(options: JoinFileOptions & Destination): P
     steps: [
       ...(others.length === 0
         ? []
-        : [await writeJoinFilesStep({ ...options, files: others, hasOwn: false }, { options })]),
-      ...(await offlineMoveSteps(options, own, { advice: remoteInstructions(options, others), others })),
+        : [await writeJoinFilesStep({ files: others, hasOwn: false }, { machines, options })]),
+      ...(await offlineMoveSteps(options, own, { machines, others })),
     ],
   };
-}
-
-function remoteInstructions(options: JoinFileOptions, others: readonly JoinFile[]): string[] {
-  if (others.length === 0) return [];
-  return ["on the other machines:", ...others.flatMap((file) => joinInstructions(options, file))];
 }
 
 /** The view of this machine's member, if it runs. A response without a member ID needs upstream's data here. */
@@ -158,7 +154,7 @@ function stayingNotes(members: readonly ClusterMember[], hosts: readonly Host[])
 export async function offlineMoveSteps(
   options: LocalOptions,
   file: JoinFile,
-  { advice = [], others = [] }: { readonly advice?: readonly string[]; readonly others?: readonly JoinFile[] } = {},
+  { machines, others = [] }: { readonly machines?: OtherMachines; readonly others?: readonly JoinFile[] } = {},
 ): Promise<Step[]> {
   const { settingsFile, waitMs } = options;
   const plan = toJoinPlan(file, settingsFile);
@@ -184,7 +180,8 @@ export async function offlineMoveSteps(
     {
       text: "wait for a quorum to commit the new addresses",
       async run(reporter) {
-        for (const line of advice) reporter.info(line);
+        if (others.length > 0) reporter.info("on the other machines:");
+        for (const other of others) await machines!.deliver(other, reporter);
         const outcome = await waitForQuorum(file, tlsOfMember(plan), waitMs);
         // No later run writes the join files again. They stay, since a machine outside the quorum may need its own.
         for (const { name } of others) await deleteCopies(options, { name });

@@ -6,7 +6,6 @@ import { known } from "../observe/fact.ts";
 import { formatNames } from "../observe/member-report.ts";
 import { toJoinPlan } from "./join-file.ts";
 import { addressSettings } from "./local-member.ts";
-import { joinInstructions, pathOf } from "./machine-files.ts";
 import { buildMoves, type Destination, orderMoves } from "./move-order.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
@@ -14,11 +13,11 @@ import { nothingToDo, type Plan, type PlannedStep } from "./plan.ts";
 import { quorumLossNotes } from "./restart.ts";
 import { rejectDuringTlsMove } from "./tls-settings.ts";
 
-export type MoveOptions = Destination & Pick<JoinFileOptions, "settingsFile" | "outDirectory">;
+export type MoveOptions = Destination & Pick<JoinFileOptions, "settingsFile">;
 
 /** @throws {AdminError} */
 export function planMove(seen: Observation, options: MoveOptions): Plan {
-  const { outDirectory, settingsFile } = options;
+  const { settingsFile } = options;
   const [members, own] = [known(seen.members), known(seen.own)];
   const pending = buildMoves(members, options).filter(
     ({ clientUrl, member, to }) => !includesUrl(member.clientUrls, clientUrl) || !isSameUrlList(member.peerUrls, to),
@@ -32,8 +31,7 @@ export function planMove(seen: Observation, options: MoveOptions): Plan {
     throw invalidArgument(`${names} swap addresses, which is not possible while they run: ${advice}`);
   }
   const files = moves.map(({ file }) => file).filter(({ name }) => name !== own?.member.name);
-  const steps: PlannedStep[] =
-    files.length === 0 ? [] : [{ kind: "write-join-files", files, outDirectory, hasOwn: false }];
+  const steps: PlannedStep[] = files.length === 0 ? [] : [{ kind: "write-join-files", files, hasOwn: false }];
   for (const move of moves) {
     const { clientUrl, file, member } = move;
     const [isThere, isOwn] = [includesUrl(member.clientUrls, clientUrl), own?.member.id === member.id];
@@ -43,8 +41,8 @@ export function planMove(seen: Observation, options: MoveOptions): Plan {
       kind: "move-member",
       ...move,
       settings,
-      keyFile: file.isSecure && !isOwn ? pathOf(options, file) : undefined,
-      advice: isOwn || isThere ? [] : joinInstructions(options, file),
+      isRemote: !isOwn,
+      needsFile: !isOwn && !isThere,
     });
   }
   return {

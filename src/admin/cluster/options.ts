@@ -18,6 +18,8 @@ export interface LocalOptions extends TaskOptions, CertPaths {}
 /** The options of operations that write join files for other machines. */
 export interface JoinFileOptions extends LocalOptions {
   readonly outDirectory: string;
+  /** See `RemoteOptions`. */
+  readonly sshCommand?: string;
 }
 
 /** The options of operations that set up this machine as a new member. */

@@ -120,8 +120,9 @@ export class OtherMachines {
     // etcdctl ends with its error, and `etcd --check-config` prints its findings to standard output.
     const error = /^Error: ([\s\S]*)/m.exec(stderr)?.[1];
     const said = (error ?? `${stdout.replace(/^fine .*\n/gm, "")}${stderr}`).trim() || `exit status ${exitCode}`;
+    const kind = error === undefined && exitCode === 255 ? "unreachable" : "failed";
     const hint = error === undefined && exitCode in hints ? ` (${hints[exitCode]})` : "";
-    throw new AdminError(`on ${machine.name} (${machine.address}): ${said}${hint}`);
+    throw new AdminError(`on ${machine.name} (${machine.address}): ${said}${hint}`, { kind });
   }
 }
 

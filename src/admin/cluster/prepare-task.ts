@@ -20,6 +20,7 @@ import { revokeFormerStep, revokeMachinesStep } from "./actions/revoke.ts";
 import { writeJoinFilesStep } from "./actions/write-join-files.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import type { LocalOptions } from "./options.ts";
+import { OtherMachines, type RemoteOptions } from "./other-machines.ts";
 import type { Plan, PlannedStep } from "./plan.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
 import type { Task } from "./steps.ts";
@@ -55,9 +56,9 @@ const actions: { readonly [Kind in PlannedStep["kind"]]: Action<Extract<PlannedS
 export async function prepareTask(
   { progress, removesJoinFilesIn, ...plan }: Plan,
   access: ClusterAccess,
-  options: LocalOptions & Partial<RestarterOptions>,
+  options: LocalOptions & Partial<RestarterOptions> & RemoteOptions,
 ): Promise<Task> {
-  const context = { access, options, restarter: await createRestarter({ restartCommand: "", ...options }) };
+  const context = await createContext(access, options);
   const steps: NotedStep[] = [];
   for (const planned of plan.steps) steps.push(await (actions[planned.kind] as Action<PlannedStep>)(planned, context));
   const [first] = steps;
@@ -74,6 +75,14 @@ export async function prepareTask(
       if (removesJoinFilesIn !== undefined) await removeJoinFiles(removesJoinFilesIn, options.caDirectory);
     },
   };
+}
+
+export async function createContext(
+  access: ClusterAccess,
+  options: LocalOptions & Partial<RestarterOptions> & RemoteOptions,
+): Promise<Context> {
+  const machines = new OtherMachines(options);
+  return { access, options, machines, restarter: await createRestarter({ restartCommand: "", ...options }, machines) };
 }
 
 async function saveProgress(path: string, text: string): Promise<void> {

@@ -1,5 +1,7 @@
 // etcdctl init --from, with the join file of a proxy: sets up this host, and starts the proxy.
 
+import { join } from "node:path";
+import { readTrusted } from "../../platform/host/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import { parseCertificates } from "../certs/holder-files.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
@@ -9,7 +11,7 @@ import { type ProxyPlan, proxySettings } from "../init/plan.ts";
 import { findUnitName } from "../unit-name.ts";
 import { finishSetup } from "./finish-setup.ts";
 import { planForgetting } from "./former-cluster.ts";
-import type { ProxyJoinFile } from "./join-file.ts";
+import type { EmbeddedFiles, ProxyJoinFile, Trial } from "./join-file.ts";
 import { hasData, rejectOtherMember } from "./local-member.ts";
 import { areCertificatesInstalled, installCertificates } from "./machine-certificates.ts";
 import type { SetupOptions } from "./options.ts";
@@ -17,7 +19,9 @@ import { planRewrite } from "./rewrite-settings.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** @throws {AdminError} */
-export async function planProxyFromFile(file: ProxyJoinFile, options: SetupOptions): Promise<Task> {
+export async function planProxyFromFile(given: ProxyJoinFile & Trial, setup: SetupOptions): Promise<Task> {
+  const options = { ...setup, givenSettings: { ...given.settings, ...setup.givenSettings } };
+  const file = given.isTrial ? { ...given, certificates: await readInstalled(given, options.settingsFile) } : given;
   const { name, dataDir } = file;
   const { settingsFile } = options;
   await rejectOtherMember(options, name, "proxy");
@@ -47,6 +51,16 @@ export async function planProxyFromFile(file: ProxyJoinFile, options: SetupOptio
     if (findUnitName(settingsFile) !== undefined) await verifyProxy(settingsFile, options.waitMs);
   };
   return finishSetup({ ...titles, verify, name, notes: rewrite.notes, steps, variables }, options);
+}
+
+/** A trial plans with the certificates that the host has, and so finds nothing to do on one that is set up. */
+async function readInstalled({ name, endpoints }: ProxyJoinFile, settingsFile: string): Promise<EmbeddedFiles> {
+  if (!endpoints[0]!.startsWith("https:")) return {};
+  const read = async (file: string) => [
+    file,
+    (await readTrusted(join(certificateDirectory(settingsFile), file))).toString("base64"),
+  ];
+  return Promise.all(["ca.crt", `${name}-proxy.pem`].map(read)).then(Object.fromEntries, () => ({}));
 }
 
 export function toProxyPlan(file: ProxyJoinFile, settingsFile: string): ProxyPlan {

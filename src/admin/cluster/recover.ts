@@ -6,8 +6,8 @@ import { AdminError } from "../error.ts";
 import { type Fact, known } from "../observe/fact.ts";
 import { formatNames, type MemberReport } from "../observe/member-report.ts";
 import { isAhead, type LogEnd, listLiveMajority, type Survey, type Survivor } from "../observe/survivors.ts";
+import { toNewMember } from "./actions/add-member.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
-import { toNewMember } from "./machine-files.ts";
 import type { Observation } from "./observe-cluster.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { nothingToDo, type Plan, type PlannedStep, parseProgress } from "./plan.ts";
@@ -112,7 +112,7 @@ function hasTakenEffect({ removed }: RecoveryState, { members, state }: Survey):
 /** The steps after the survivor has become a cluster of its own. */
 function planRejoining(seen: RecoverObservation, state: RecoveryState, options: RecoverOptions): PlannedStep[] {
   const { others, upstream, removed } = state;
-  const { outDirectory, settings } = options;
+  const { settings } = options;
   const [{ own }, machineId] = [known(seen.survey), known(seen.machineId)];
   const cluster = [
     ...own.peerUrls.map((peerUrl) => `${own.name}=${peerUrl}`),
@@ -124,8 +124,8 @@ function planRejoining(seen: RecoverObservation, state: RecoveryState, options: 
   // Without a copy of the CA, the revocation comes last: another survivor may bring one, and none has to wait for it.
   const hasCa = known(seen.hasCa);
   if (hasCa) steps.push(...revocation);
-  if (others.length > 0) steps.push({ kind: "write-join-files", files: others, outDirectory, hasOwn: true });
-  for (const file of others) steps.push({ kind: "add-member", ...toNewMember(options, file) });
+  if (others.length > 0) steps.push({ kind: "write-join-files", files: others, hasOwn: true });
+  for (const file of others) steps.push({ kind: "add-member", ...toNewMember(file) });
   // So far the cluster has only appliances, so its version may be too high for upstream etcd.
   const minor = Math.min(...upstream.map(({ version }) => parseMinor(version)));
   if (minor < parseMinor(etcdVersion)) steps.push({ kind: "downgrade-cluster", minor });

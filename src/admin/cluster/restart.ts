@@ -53,8 +53,8 @@ export function planOwnRestart(seen: Observation, { settingsFile }: { readonly s
 }
 
 /** Sorts the leader last, so that leadership moves only once. */
-function leaderLast(members: readonly Running[]): readonly Running[] {
-  const isLeader = ({ id, status }: Running) => status!.leader === id;
+export function leaderLast<Member extends MemberReport>(members: readonly Member[]): readonly Member[] {
+  const isLeader = ({ id, status }: Member) => status!.leader === id;
   return members.toSorted((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
 }
 

@@ -7,14 +7,21 @@ import { isThisMachine } from "../../platform/address/index.ts";
 import { readHostSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { serviceFile } from "../init/plan.ts";
+import { type Host, serviceFile } from "../init/plan.ts";
 import type { MemberReport } from "../observe/member-report.ts";
 import type { Reporter } from "../reporter.ts";
 import type { Environment } from "../run-child.ts";
 import { explainStart } from "../service.ts";
 import { system } from "../system.ts";
 import { findUnitName } from "../unit-name.ts";
-import { expandCommand } from "./other-machines.ts";
+import { expandCommand, type OtherMachines } from "./other-machines.ts";
+
+const restartWords = ["systemctl", "restart", "etcd"];
+export const checkWords: readonly string[] = ["etcd", "--check-config"];
+
+export function toHost({ name, host }: Pick<MemberReport, "name" | "host">): Host {
+  return { name, address: host };
+}
 
 type Place = Pick<MemberReport, "name" | "host" | "shown">;
 
@@ -29,23 +36,34 @@ export interface Restarter {
   findUnit(member: Place): string | undefined;
   /** Returns the restart command to show in the plan, or undefined if the operator must restart the member. */
   commandFor(member: Place): string | undefined;
+  /** Over SSH, checks that the machine is reachable, and that an appliance's settings would start. */
+  check(member: Place, isAppliance: boolean): Promise<void>;
   /** @throws {AdminError} if the command fails */
   restart(member: Place, reporter: Reporter): Promise<void>;
 }
 
-export async function createRestarter({ restartCommand: given, env }: RestarterOptions): Promise<Restarter> {
+export async function createRestarter(
+  { restartCommand: given, env }: RestarterOptions,
+  machines: OtherMachines,
+): Promise<Restarter> {
   const units = await findLocalUnits();
   const findUnit = ({ host, name }: Place) => (isThisMachine(host) ? units.get(name) : undefined);
   const commandFor = (member: Place) => {
     const unit = findUnit(member);
     if (unit !== undefined) return `systemctl restart ${unit}`;
-    return given === "" ? undefined : expandCommand(given, member);
+    if (given !== "") return expandCommand(given, member);
+    return machines.hasSsh ? machines.formatCommand(toHost(member), restartWords) : undefined;
   };
+  const isBySsh = (member: Place): boolean => findUnit(member) === undefined && given === "" && machines.hasSsh;
   return {
     findUnit,
+    async check(member, isAppliance) {
+      if (isBySsh(member)) await machines.check(toHost(member), isAppliance ? checkWords : ["true"]);
+    },
     commandFor,
     async restart(member, reporter) {
       const command = commandFor(member);
+      if (isBySsh(member)) return machines.run(toHost(member), restartWords, reporter);
       if (command === undefined) {
         reporter.info("restart it there, for example with: systemctl restart etcd");
         return;

@@ -51,10 +51,21 @@ export async function listNotes({ notes, steps }: Task): Promise<string[]> {
 
 /** @throws {AdminError} naming the failed step, after rolling back the earlier steps as far as possible */
 export async function runTask(task: Task, reporter: Reporter): Promise<void> {
-  const { steps } = task;
-  const details: Reporter = { info: (line) => reporter.info(`      ${line}`), warn: (line) => reporter.warn(line) };
+  await runSteps(task.steps, { reporter });
+  await task.cleanUp?.();
+  await task.verify?.();
+  reporter.info("Done");
+}
+
+/** @param isNested - Whether another step runs these, so that they are not numbered. @throws like `runTask` */
+export async function runSteps(
+  steps: readonly Step[],
+  { reporter, isNested = false }: { readonly reporter: Reporter; readonly isNested?: boolean },
+): Promise<void> {
+  const indented: Reporter = { info: (line) => reporter.info(`      ${line}`), warn: (line) => reporter.warn(line) };
+  const details = isNested ? reporter : indented;
   for (const [at, step] of steps.entries()) {
-    reporter.info(`[${at + 1}/${steps.length}] ${step.text}`);
+    if (!isNested) reporter.info(`[${at + 1}/${steps.length}] ${step.text}`);
     try {
       const isLast = at === steps.length - 1;
       const result = await (isLast ? step.run(details) : runAsChange(step.text, () => step.run(details)));
@@ -64,9 +75,6 @@ export async function runTask(task: Task, reporter: Reporter): Promise<void> {
       throw stepError(step, error);
     }
   }
-  await task.cleanUp?.();
-  await task.verify?.();
-  reporter.info("Done");
 }
 
 async function rollBack(done: readonly Step[], reporter: Reporter): Promise<void> {

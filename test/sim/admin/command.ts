@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { Captured } from "../../../src/admin/capture.ts";
 import { onDurableChange } from "../../../src/admin/durable-changes.ts";
 import { type System, type WatchClient, withSystem } from "../../../src/admin/system.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
@@ -27,6 +28,8 @@ export interface CommandHooks {
   confirm(): Promise<void>;
   /** Runs a shell command. @returns whether it succeeded */
   runShell(text: string): Promise<boolean>;
+  /** Runs the operator's --ssh-command. */
+  runSsh(text: string, input: string | undefined): Promise<Captured>;
   /** Called before a change is sent. The result is called if the cluster has accepted it. */
   sends(change: Change): () => void;
   /** Called before, during and after each effect. @returns whether the command is killed there */
@@ -149,7 +152,11 @@ export class Command {
         const isDone = await this.#effect(text, () => this.#hooks.runShell(text));
         return isDone ? { kind: "succeeded" } : { kind: "failed", exitCode: 1, text: "exit status 1" };
       },
-      capture: (program, args) => {
+      capture: (program, args, { input } = {}) => {
+        if (program === "/bin/sh") {
+          const call = () => this.#hooks.runSsh(args[1]!, input);
+          return /--dry-run|--check-config/.test(args[1]!) ? this.#wait(call) : this.#effect(args[1]!, call);
+        }
         const run = () => runServiceCommand(this.#host, [program, ...args]);
         return /^(stop|start)$/.test(args[0]!) ? this.#effect(`${program} ${args[0]}`, run) : this.#wait(run);
       },

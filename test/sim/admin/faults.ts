@@ -48,6 +48,16 @@ export class Faults implements Observer {
     return true;
   }
 
+  /** Each connection breaks at most once before and once after its effect, so that the command completes. */
+  breaksConnection(point: string): boolean {
+    const { random, loop, count } = this.#site;
+    if (this.#killedAt.has(point) || !chance(random, this.mix.killsPerMille)) return false;
+    this.#killedAt.add(point);
+    count(`connection broken ${point.split(":")[0]} an effect`);
+    this.#excusedUntilMs = Math.max(this.#excusedUntilMs, loop.nowMs);
+    return true;
+  }
+
   losesResponse(isChange: boolean): boolean {
     const { random, loop, count } = this.#site;
     const { lostChangesPerMille, lostReadsPerMille } = this.mix;

@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from "node:fs";
-import { basename } from "node:path";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import type { Captured } from "../../../src/admin/capture.ts";
 import { between, chance } from "../world/dice.ts";
 import { type Change, Command, type CommandHooks, type Outcome } from "./command.ts";
-import { copyFile } from "./files.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";
 
@@ -11,6 +11,8 @@ export const sshFlags = ["--ssh-command", "ssh {host}"];
 
 /** Faults and checks that accompany the operator's work. */
 export interface Observer extends Partial<Pick<CommandHooks, "reaches" | "losesResponse" | "confirm">> {
+  /** Whether an SSH connection breaks here, which is before or after its effect. */
+  breaksConnection?(point: string): boolean;
   /** A line of the main command. */
   printed?(line: string): void;
   /** The result is called if the cluster has accepted the change. */
@@ -49,7 +51,7 @@ export class Operator {
         const [, file, address] = /now run: scp (\S+) root@(\S+):/.exec(line) ?? [];
         const receiver = site.at(address ?? "");
         if (receiver !== undefined) later(() => this.#useFile(file!, receiver));
-        if (line.includes("start it: etcd")) later(() => this.#startIfNeeded(host));
+        if (/^ +start it: etcd/.test(line)) later(() => this.#startIfNeeded(host));
         if (!line.includes("restart it there")) return;
         const target = site.at(/\(([\d.]+)\)/.exec(step)?.[1] ?? host.addresses[0]!)!;
         later(() => this.#restart(target));
@@ -79,6 +81,7 @@ export class Operator {
         for (const observer of observers) await observer.confirm?.();
       },
       runShell: (text) => new Promise((resolve) => later(() => this.#runShell(text).then(resolve))),
+      runSsh: (text, input) => new Promise((resolve) => later(() => this.#runSsh(text, input).then(resolve))),
       sends(change) {
         const listeners = observers.map((observer) => observer.sends?.(change));
         return () => {
@@ -91,29 +94,47 @@ export class Operator {
   }
 
   async #runShell(text: string): Promise<boolean> {
-    const [program, address] = text.split(" ");
-    const host = this.#site.at(address!);
+    const host = this.#site.at(text.split(" ")[1]!);
     if (!this.obeys || host === undefined) return false;
-    if (program === "ssh") return this.#useFile(/<'?([^']+)/.exec(text)![1]!, host);
     await this.#restart(host);
     return true;
+  }
+
+  async #runSsh(text: string, input: string | undefined): Promise<Captured> {
+    const [, address, program, ...args] = text.split(" ");
+    const host = this.#site.at(address!) ?? this.#site.hosts.findLast(({ name }) => name === address);
+    const breaks = (when: string) => this.observers.some((one) => one.breaksConnection?.(`${when}: ${text}`));
+    const broken = { exitCode: 255, stdout: "", stderr: "Connection closed" };
+    if (!this.obeys || host === undefined || breaks("before")) return broken;
+    let outcome: Outcome = { exit: 0, lines: [] };
+    if (program === "systemctl") await this.#restart(host);
+    else if (input !== undefined) outcome = await this.#useText(input, host, args.slice(3));
+    else if (program === "etcdctl") outcome = await this.#begin(host, args, { printed() {}, later() {} });
+    if (outcome.exit === "killed" || breaks("after")) return broken;
+    const said = outcome.lines.join("\n");
+    return { exitCode: outcome.exit, stdout: outcome.lines.at(-1) ?? "", stderr: said };
   }
 
   /** No unit reads a simulated machine's settings, so the operator stops and starts its member in the unit's place. */
   async #useFile(path: string, host: Host): Promise<boolean> {
     // The command deletes a file with keys once the member runs with them.
     if (!existsSync(path)) return false;
-    const copy = host.at("received", basename(path));
-    copyFile(path, copy);
-    const { replacesData, peerUrls } = JSON.parse(readFileSync(copy, "utf8"));
-    const source = replacesData ? this.#site.at(new URL(peerUrls[0]).hostname) : undefined;
+    return (await this.#useText(readFileSync(path, "utf8"), host, ["--yes"])).exit === 0;
+  }
+
+  async #useText(text: string, host: Host, flags: readonly string[]): Promise<Outcome> {
+    const { format, name, isTrial, replacesData, peerUrls } = JSON.parse(text);
+    const copy = host.at("received", `${name}.join`);
+    mkdirSync(dirname(copy), { recursive: true });
+    writeFileSync(copy, text);
+    const source = replacesData && !isTrial ? this.#site.at(new URL(peerUrls[0]).hostname) : undefined;
     if (source && !source.members.some(({ id }) => id === host.memberId)) await host.stop();
-    const args = ["init", "--from", copy, "--data-dir", host.at("data"), "--wait", "20s", "--yes"];
+    const args = ["init", "--from", copy, "--data-dir", host.at("data"), "--wait", "20s", ...flags];
     for (;;) {
-      const { exit } = await this.#begin(host, args, { printed() {}, later() {} });
-      if (exit === "killed") continue;
-      if (exit === 0) await this.#startIfNeeded(host);
-      return exit === 0;
+      const outcome = await this.#begin(host, args, { printed() {}, later() {} });
+      if (outcome.exit === "killed") continue;
+      if (outcome.exit === 0 && !isTrial) await (format === 4 ? this.#restart(host) : this.#startIfNeeded(host));
+      return outcome;
     }
   }
 

@@ -20,6 +20,16 @@ const saying = (pattern: RegExp) => (outcome: Outcome) => outcome.lines.some((li
 /** Otherwise the operator restarts members by hand. */
 const chooseRestart = ({ site }: Story): string[] => (chance(site.random, 600) ? restartFlags : []);
 
+/** Otherwise the operator carries the join files. */
+const chooseSsh = ({ site }: Story): string[] => (chance(site.random, 500) ? sshFlags : []);
+
+function checkNoKeysStay({ site }: Story, own: Host, added: readonly Host[]): void {
+  const copies = added
+    .flatMap(({ name }) => [own.at("ca/members", name, "pki"), own.at("out", `${name}.join`)])
+    .filter(existsSync);
+  site.check(copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
+}
+
 function nameEndpoints(own: Host, urls: readonly string[]): string[] {
   const pem = own.at("pki/m1-admin.pem");
   return ["--endpoints", urls.join(), "--cacert", own.at("pki/ca.crt"), "--cert", pem, "--key", pem];
@@ -74,14 +84,9 @@ const grow: Scenario = async (story) => {
   const endpoints = isHidden && story.isSecure ? nameEndpoints(own, urls) : await story.chooseEndpoints(urls);
   const args = ["cluster", "grow", formatHosts(added), ...place, ...wait, ...endpoints];
   if (added.length === 1 && chance(random, 300)) await story.complete(own, [...args, "--no-wait"]);
+  else args.push(...chooseSsh(story));
   await story.complete(own, args);
-  const copies = added
-    .flatMap(({ name }) => [
-      own.at("ca/members", name, "pki"),
-      ...(story.isSecure ? [own.at("out", `${name}.join`)] : []),
-    ])
-    .filter(existsSync);
-  site.check(copies.length === 0, "no copy of a new member's keys stays", site.mask(copies.join()));
+  checkNoKeysStay(story, own, added);
   await story.checkRepeatChangesNothing(own, args);
 };
 
@@ -116,6 +121,64 @@ async function replace(story: Story, isResumed = false): Promise<void> {
   await story.checkRepeatChangesNothing(host, args);
   checkRevoked(story, [serialNumber]);
 }
+
+/** From the machine of a member that stays. */
+const replaceFromMember: Scenario = async (story) => {
+  const { site } = story;
+  const [own, ...others] = await begin(story, [3, 4, 5]);
+  const dead = pick(site.random, others);
+  const [serialNumber, address] = [serialOf(dead), dead.addresses[0]!];
+  await lose(story, [dead]);
+  const host = chance(site.random, 400) ? dead : site.addHost(dead.name, address);
+  host.addresses = [host === dead || chance(site.random, 500) ? address : addressOf(11)];
+  story.members.push(host);
+  const place = ["--out", own.at("out"), ...chooseSsh(story), ...wait];
+  const args = [
+    "cluster",
+    "replace",
+    formatHosts([host]),
+    ...place,
+    ...(await story.chooseEndpoints([clientUrlOf(own)])),
+  ];
+  await story.complete(own, args);
+  checkNoKeysStay(story, own, [host]);
+  await story.checkRepeatChangesNothing(own, args);
+  checkRevoked(story, [serialNumber]);
+};
+
+const set: Scenario = async (story) => {
+  const { site } = story;
+  const hosts = await begin(story, [1, 2, 3, 3, 5]);
+  const [own] = hosts;
+  const place = ["--out", own.at("out"), ...restartFlags, ...chooseSsh(story), ...wait];
+  const endpoints = await story.chooseEndpoints([clientUrlOf(own)]);
+  await story.complete(own, ["cluster", "set", "ETCD_MAX_TXN_OPS=77", ...place, ...endpoints]);
+  for (const { name, settings, needsStart } of hosts) {
+    site.check(settings!.maxTxnOps === 77 && !needsStart, "each member runs with the new value", name);
+  }
+};
+
+/** A majority is lost, and new machines get the names and addresses of the lost ones. */
+const recoverAndGrow: Scenario = async (story) => {
+  const { site, ledger } = story;
+  const [own, ...lost] = await begin(story, [2, 3]);
+  const serialNumbers = lost.map(serialOf);
+  story.isWriting = false;
+  await site.loop.sleep(500);
+  const committed = own.member!.raft.committedIndex;
+  const places = lost.map(({ name, addresses }) => [name, addresses[0]!] as const);
+  for (const host of lost) host.destroy();
+  const added = places.map((place) => site.addHost(...place));
+  story.members = [own, ...added];
+  await site.loop.sleep(3_000);
+  const args = [...recoverArgs(story, own), formatHosts(added), ...chooseSsh(story)];
+  await story.complete(own, args);
+  ledger.giveUp(committed);
+  story.isWriting = true;
+  checkNoKeysStay(story, own, added);
+  await story.checkRepeatChangesNothing(own, args);
+  checkRevoked(story, serialNumbers);
+};
 
 /** The member is alive from the start, or comes back while the operator reads the plan. */
 const removeLiveMember: Scenario = async (story) => {
@@ -184,7 +247,7 @@ const restart: Scenario = async (story) => {
   const { site } = story;
   const hosts = await begin(story, [1, 2, 3, 3, 5]);
   const endpoints = await story.chooseEndpoints([clientUrlOf(hosts[0])]);
-  const args = ["cluster", "restart", "--when-safe", ...chooseRestart(story), ...wait, ...endpoints];
+  const args = ["cluster", "restart", ...pick(site.random, [[], restartFlags, sshFlags]), ...wait, ...endpoints];
   let [starts, runs] = [[0], 0];
   story.reader = {
     async confirm() {
@@ -275,7 +338,7 @@ const unmetPlans: Scenario = async (story) => {
   const run = (args: readonly string[]): Promise<Outcome> =>
     operator.run(own, ["cluster", ...args, "--endpoints", clientUrlOf(own), ...story.login]);
   other.isRestartPending = true;
-  const { exit, lines } = await run(["restart", "--when-safe", ...restartFlags, ...wait]);
+  const { exit, lines } = await run(["restart", ...restartFlags, ...wait]);
   const isReported = /^Error: all steps have run, but .*m2 .* does not run its installed release/.test(lines.at(-1)!);
   site.check(exit === 1 && isReported, "a command fails unless it observes its result", site.mask(lines.join("\n")));
   operator.obeys = false;
@@ -312,9 +375,8 @@ const abandonRecovery: Scenario = async (story) => {
 };
 
 const enableTls: Scenario = async (story) => {
-  const { random } = story.site;
   const [own] = await begin(story, [1, 2, 3, 3], { isSecure: false });
-  const place = ["--out", own.at("out"), ...chooseRestart(story), ...(chance(random, 500) ? sshFlags : [])];
+  const place = ["--out", own.at("out"), ...chooseRestart(story), ...chooseSsh(story)];
   for (const flags of [[], ["--finish"]]) {
     const args = ["cluster", "enable-tls", ...place, ...wait, ...flags];
     await story.complete(own, args);
@@ -330,6 +392,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   refusals: (story) => pick(story.site.random, [removeLiveMember, removeLiveMember, abandonRecovery])(story),
   undo,
   restore,
+  "replace-from-member": replaceFromMember,
+  set,
+  "recover-and-grow": recoverAndGrow,
 };
 
 /** Combinations that few seeds would reach. They run only by name. */

@@ -7,7 +7,7 @@ import { describeFailure } from "../cluster/report.ts";
 import { AdminRun } from "./admin-run.ts";
 import { pinnedScenarios } from "./scenarios.ts";
 
-const seeds = Array.from({ length: byTier({ gate: 40, full: 120 }) }, (_, at) => at + 1);
+const seeds = Array.from({ length: byTier({ gate: 52, full: 156 }) }, (_, at) => at + 1);
 
 test("commands complete, and keep the data and the quorum", async () => {
   const seen = new Set<string>();
@@ -17,7 +17,8 @@ test("commands complete, and keep the data and the quorum", async () => {
     for (const state of report.faults.keys()) seen.add(state);
   }
   const kills = ["before", "during", "after"].map((when) => `killed ${when} an effect`);
-  for (const state of [...kills, "lost response to a change", "crash", "an endpoint of another cluster"]) {
+  const breaks = ["before", "after"].map((when) => `connection broken ${when} an effect`);
+  for (const state of [...kills, ...breaks, "lost response to a change", "crash", "an endpoint of another cluster"]) {
     assert.ok(seen.has(state), `no run has reached: ${state}`);
   }
 });

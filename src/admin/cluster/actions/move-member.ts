@@ -13,14 +13,16 @@ export interface MoveMember extends Move<MemberReport> {
   readonly kind: "move-member";
   /** The new settings of this machine's member. Undefined for another member, or if it already listens there. */
   readonly settings: ConfValues | undefined;
-  /** Instructions for the operator, for a member on another machine. */
-  readonly advice: readonly string[];
-  /** The path of that machine's join file, if it has private keys. */
-  readonly keyFile: string | undefined;
+  /** Whether the member is on another machine, and whether it has yet to get its join file. */
+  readonly isRemote: boolean;
+  readonly needsFile: boolean;
 }
 
-export async function moveMemberStep(planned: MoveMember, { access, options, restarter }: Context): Promise<Step> {
-  const { advice, clientUrl, file, member, settings, to } = planned;
+export async function moveMemberStep(
+  planned: MoveMember,
+  { access, machines, options, restarter }: Context,
+): Promise<Step> {
+  const { clientUrl, file, member, settings, to } = planned;
   const { settingsFile, waitMs } = options;
   const { config, listeners } = settings === undefined ? {} : await editAddresses(settingsFile, settings);
   if (config !== undefined) await checkStartable(config, { env: options.env, writesCertificates: true });
@@ -35,9 +37,12 @@ export async function moveMemberStep(planned: MoveMember, { access, options, res
         await config.write();
         await restarter.restart(member, reporter);
       }
-      for (const line of advice) reporter.info(line);
+      if (planned.needsFile) await machines.deliver(file, reporter);
       await access.waitForEndpoint(clientUrl, member, waitMs);
-      await deleteCopies(options, { name: file.name, keyFile: planned.keyFile });
+      await deleteCopies(options, {
+        name: file.name,
+        keyFile: file.isSecure && planned.isRemote ? machines.pathOf(file) : undefined,
+      });
       await recordPeerUrls(access, member, to);
       isRecorded = true;
       await access.waitUntilHealthy(waitMs);

@@ -2,20 +2,14 @@
 
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { shellQuote } from "../../../platform/base/index.ts";
-import { recordChange } from "../../durable-changes.ts";
-import { AdminError } from "../../error.ts";
 import type { Host } from "../../init/plan.ts";
 import { formatNames } from "../../observe/member-report.ts";
 import { pollUntil } from "../../poll.ts";
-import type { Environment } from "../../run-child.ts";
-import { system } from "../../system.ts";
-import { readJoinFile, writeJoinFile } from "../join-file.ts";
-import { issueForMachines, type Machine } from "../machine-certificates.ts";
-import { joinInstructions, pathOf } from "../machine-files.ts";
+import { readJoinFile } from "../join-file.ts";
+import { deleteCopies, issueForMachines, type Machine } from "../machine-certificates.ts";
 import { listContacts, type MovingMember, type TlsRoute } from "../observe-tls.ts";
 import type { JoinFileOptions } from "../options.ts";
-import { expandCommand } from "../other-machines.ts";
+import { checkWords } from "../restarter.ts";
 import type { Step } from "../steps.ts";
 import type { Context } from "./context.ts";
 import { checkChanged, type MemberTlsChange } from "./own-tls.ts";
@@ -26,8 +20,6 @@ export type Target = Machine & Host;
 export interface Delivery extends Pick<JoinFileOptions, "outDirectory"> {
   /** If false, the plan ends with the first step that needs another machine. */
   readonly waits: boolean;
-  /** A shell command that runs its arguments on `{host}`; empty if the operator copies the join files. */
-  readonly sshCommand: string;
 }
 
 interface ProxiesTlsChange {
@@ -44,10 +36,11 @@ export type ChangeRemoteTls = (MemberTlsChange | ProxiesTlsChange) & {
   readonly delivery: Delivery;
 };
 
-export function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Context): Step {
-  const { access, options } = context;
+export async function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Context): Promise<Step> {
+  const { access, machines, options } = context;
   const { change, delivery, route, targets, text } = planned;
   const [{ clusterId }, { endpoints }] = [route, route.secure.clientOptions];
+  for (const target of targets) await machines.check(target, checkWords);
   const poll = () => (planned.change === "proxy" ? checkProxies(planned, targets) : checkChanged(planned, context));
   return {
     text,
@@ -59,10 +52,11 @@ export function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Context):
         const { name, address } = target;
         const certificates = { ...issued?.get(name)?.certificates, ...issued?.get(name)?.identities };
         const file = { format: 3, name, address, change, clusterId, endpoints, certificates } as const;
-        await writeJoinFile(pathOf(delivery, target), file);
-        if (delivery.sshCommand === "") for (const line of joinInstructions(delivery, target)) reporter.info(line);
-        else await runRemotely(target, delivery, options.env);
+        await machines.store(file);
+        await machines.deliver(target, reporter);
       }
+      // Over SSH no join file stays here, by which the end of the command would find these copies.
+      for (const { kind, name } of machines.hasSsh ? targets : []) await deleteCopies(options, { kind, name });
       if (!delivery.waits) return "then run this command again";
       await pollUntil({ what: formatNames(targets), timeoutMs: options.waitMs, poll });
       return undefined;
@@ -75,15 +69,6 @@ async function checkProxies({ members, route }: ProxiesTlsChange, targets: reado
   const left = targets.filter(({ name }) => contacts.get(name)?.certificateEndMs === undefined);
   if (left.length > 0) throw new Error(`no contact with a certificate from ${formatNames(left)}`);
   return true;
-}
-
-async function runRemotely(target: Target, delivery: Delivery, env: Environment): Promise<void> {
-  const { name, address: host } = target;
-  const ssh = expandCommand(delivery.sshCommand, { name, host, shown: name });
-  const command = `${ssh} etcdctl init --from /dev/stdin --yes <${shellQuote(pathOf(delivery, target))}`;
-  const end = await system().runChild(["/bin/sh", "-c", command], env, { isDiagnostic: true });
-  if (end.kind !== "succeeded") throw new AdminError(`"${command}" failed: ${end.text}`);
-  recordChange(`${name} has used its join file`);
 }
 
 /** Once all machines have used their files, no copy of their keys needs to stay here. */

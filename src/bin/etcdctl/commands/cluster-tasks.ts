@@ -11,6 +11,11 @@ const restartCommandFlag: Flag = {
   help: "command that restarts a member on another machine, such as 'ssh {host} systemctl restart etcd'; {name} is the member's name",
 };
 
+const ownRestartFlag: Flag = {
+  ...restartCommandFlag,
+  help: "command that restarts this machine's member, if no systemd unit runs it",
+};
+
 const settingsFlag: Flag = {
   name: "file",
   kind: "string",
@@ -40,6 +45,9 @@ export const cluster: Command = {
   short: "Runs multi-step operations on a whole cluster",
   long: `Each command lists its steps and prompts for confirmation before it changes anything. Run an interrupted
 command again to resume it.
+
+With --ssh-command, a command first checks the other machines, and then acts on them itself. Without it, the command
+writes a join file for each, prints what to run there, and waits.
 `,
   sharedFlags: stepFlags,
   commands: [
@@ -78,14 +86,10 @@ one is restarted. This machine's member is restarted with systemctl, and the oth
 or with --restart-command. Without these flags, the command waits for you to restart them.
 
 With --if-changed, it restarts only this machine's member or proxy, and only if its settings or its program have
-changed since it started. Run that on one member's machine at a time.
+changed since it started. Restarts take a lock in the cluster, so you may run that on all machines at once.
 `,
       flags: [
-        {
-          name: "when-safe",
-          kind: "bool",
-          help: "required: restarts a member only while all others are healthy",
-        },
+        { name: "when-safe", kind: "bool", hidden: true, help: "has no effect: every restart waits until it is safe" },
         {
           name: "if-changed",
           kind: "bool",
@@ -107,11 +111,10 @@ changed since it started. Run that on one member's machine at a time.
       name: "grow",
       operands: "NAME=ADDRESS,... [options]",
       short: "Adds machines to a running cluster",
-      long: `Writes a join file for each machine. Copy it there and run "etcdctl init --from FILE". This command adds each
-machine as a learner and promotes it when it has caught up. It also writes the new member list to the settings
-of this machine's member, so that the member does not bootstrap an empty cluster if it loses its data. If the
-CA of "etcdctl certs" is on this machine, the join files contain the certificates. They also carry the settings that
-you have added on this machine.
+      long: `Adds each machine as a learner, sets it up with a join file for "etcdctl init --from", and promotes it when it
+has caught up. The join files carry this machine's settings and backups, and certificates if the CA of
+"etcdctl certs" is here. The command also writes the new member list to the settings of this machine's member, so
+that the member does not bootstrap an empty cluster if it loses its data.
 `,
       flags: [
         settingsFlag,
@@ -128,16 +131,45 @@ you have added on this machine.
           kind: "bool",
           help: "adds one machine as a learner and exits; a run without it promotes it",
         },
+        sshCommandFlag,
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
       ],
       load: async () => (await import("../cluster.ts")).grow,
     },
     {
-      name: "add-proxy",
+      name: "replace",
       operands: "NAME=ADDRESS,... [options]",
-      short: "Writes join files for hosts that run a proxy to the cluster",
-      long: `Run it on the machine of a member. Copy each file to its host, and run "etcdctl init --from FILE" there. Programs
+      short: "Replaces dead members by machines at these addresses",
+      long: `Run it on the machine of a member that stays. It removes each dead member and revokes its certificates, and
+then adds the machine as "cluster grow" does. That may be the old machine, whose data is moved aside.
+`,
+      flags: [settingsFlag, caFlag, ...machineFlags, sshCommandFlag, { ...waitFlag, initial: "1h" }],
+      load: async () => (await import("../cluster.ts")).replace,
+    },
+    {
+      name: "set",
+      operands: "VARIABLE=VALUE... [options]",
+      short: "Changes settings on all members",
+      long: `Run it on the machine of a member. It checks the settings everywhere, and then writes them and restarts one
+member at a time. If a member does not return, all get their former values. An empty value unsets a variable.
+Variables that begin with ETCD_BACKUP_ configure the backups, and need no restart. Proxies are not changed.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => name === "out"),
+        sshCommandFlag,
+        ownRestartFlag,
+        waitFlag,
+      ],
+      load: async () => (await import("../cluster.ts")).set,
+    },
+    {
+      name: "add-proxy",
+      operands: "NAME=ADDRESS,... [VARIABLE=VALUE]... [options]",
+      short: "Sets up hosts that run a proxy to the cluster",
+      long: `Run it on the machine of a member. Each host is set up with a join file for "etcdctl init --from". Programs
 on that host then reach the cluster at http://localhost:2379. With TLS, the file contains the proxy's certificate.
 With authentication, clients log in as they would at a member, or act as the user of --host-user. Changing or
 omitting a proxy's host user revokes its former certificate.
@@ -147,7 +179,13 @@ omitting a proxy's host user revokes its former certificate.
         caFlag,
         ...machineFlags.filter(({ name }) => name !== "peer-port"),
         { name: "readonly", kind: "bool", help: "the proxies reject writes" },
-        { name: "recommended", kind: "bool", help: "the proxies get the settings of init --recommended" },
+        {
+          name: "recommended",
+          kind: "bool",
+          initial: "true",
+          help: "the proxies get the recommended settings of init",
+        },
+        sshCommandFlag,
         {
           name: "expose",
           kind: "bool",
@@ -207,7 +245,7 @@ Clients' certificates that were issued on a removed machine are listed, and stay
 HTTP, on the same ports. Once the members have verified each other's listeners, they and the proxies switch to TLS.
 Other clients keep working without TLS until you run it with --finish, which first lists them.
 
-Every other machine gets a join file for "etcdctl init --from". With --ssh-command, this command runs that itself.
+Every other machine gets a join file for "etcdctl init --from".
 `,
       flags: [
         { name: "finish", kind: "bool", help: "takes the last step: members accept only clients with a certificate" },
@@ -216,24 +254,26 @@ Every other machine gets a join file for "etcdctl init --from". With --ssh-comma
         settingsFlag,
         caFlag,
         ...machineFlags.filter(({ name }) => name === "out"),
-        { ...restartCommandFlag, help: "command that restarts this machine's member, if no systemd unit runs it" },
+        ownRestartFlag,
         { ...waitFlag, initial: "1h" },
       ],
       load: async () => (await import("../cluster.ts")).enableTls,
     },
     {
       name: "recover",
-      operands: "[options]",
+      operands: "[NAME=ADDRESS,...] [options]",
       short: "Recovers a cluster that has permanently lost its quorum",
       long: `Run it on the machine of a surviving member, while the other survivors are running. It changes nothing if a quorum
 responds, or if the log of another survivor is ahead. This machine's member then restarts as the only member,
 with all its data, and the other survivors are added again. Each gets a join file for "etcdctl init --from",
-which moves its old data aside. Never restart the lost members with their old data.
+which moves its old data aside. Never restart the lost members with their old data. The listed machines are then
+added as "cluster grow" does.
 `,
       flags: [
         settingsFlag,
         caFlag,
-        ...machineFlags.filter(({ name }) => !name.endsWith("-port")),
+        ...machineFlags,
+        sshCommandFlag,
         { name: "without", kind: "strings", help: "names of survivors to remove without comparing their logs" },
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
@@ -258,6 +298,7 @@ files to the others, or run the same command on each machine.
         settingsFlag,
         caFlag,
         ...machineFlags.filter(({ name }) => name === "out"),
+        sshCommandFlag,
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
       ],
