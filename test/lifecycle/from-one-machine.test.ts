@@ -26,7 +26,9 @@ test("a cluster grows, changes a setting, and gets a proxy and a replacement, al
   const grow = ["cluster", "grow", `m2=${m2.address},m3=${m3.address}`, ...m1.portFlags, ...flags];
 
   await t.test("no machine is changed unless all can be reached", async () => {
-    await m1.refuses(grow, /on m3 .*No route to host \(the connection has failed\)/);
+    const { stderr } = await m1.tryCtl(grow);
+    assert.match(stderr, /on m3 .*No route to host \(the connection has failed\)/);
+    assert.doesNotMatch(readFileSync(m1.at("etcd.conf"), "utf8") + (await m1.ctl("member", "list")), /^[^#]*m2/m);
     assert.deepEqual(m2.readFiles(), {});
   });
 
