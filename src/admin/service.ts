@@ -21,6 +21,8 @@ export interface Service {
   stop(): Promise<void>;
   /** Does not wait for readiness, which may depend on other members. @throws {Error} */
   start(): Promise<void>;
+  /** Makes it start after a reboot. @throws {Error} */
+  enable(): Promise<void>;
 }
 
 /** Undefined if systemd does not run here, or has no such service. */
@@ -40,6 +42,7 @@ export async function findService(name: string): Promise<Service | undefined> {
       await systemctl(["reset-failed", name]);
       await runSystemctl(["start", "--no-block", name]);
     },
+    enable: () => runSystemctl(["enable", name]),
   };
 }
 

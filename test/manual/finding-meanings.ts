@@ -90,6 +90,17 @@ export const doctorMeanings = {
     cases: { "": { setting: "--backup" } },
     see: "[Back up](../guide/back-up.md)",
   },
+  "backup-not-enabled": {
+    meaning: "This machine has a member, but no backups, and the timer of `unit` is not enabled",
+    cases: { "": { unit: "etcd-backup" } },
+    see: "[Back up](../guide/back-up.md)",
+  },
+  "backup-of-cluster":
+    "This machine has no recent verified backup. The cluster's newest is on `machine`, and `ageHours` old",
+  "backup-pending": {
+    meaning: "The timer of `unit` was enabled within the last hour, and there is no backup yet",
+    cases: { "": { unit: "etcd-backup" } },
+  },
   "backup-recent": "The newest backup, `path`, is `ageHours` old",
   "backup-stale": {
     meaning: "The newest backup of `unit`, `path`, is too old (`ageHours`)",

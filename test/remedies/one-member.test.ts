@@ -1,6 +1,6 @@
 // Goal: doctor's remedies work as printed. These are the ones for space and backups that need only one member.
 import assert from "node:assert/strict";
-import { rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { examineBackups } from "../../src/admin/doctor/examine-backups.ts";
 import { install } from "./installation.ts";
@@ -38,6 +38,20 @@ test("remedies on a single member", async (t) => {
     await m1.type(findCommand(finding!, "systemctl"));
     assert.partialDeepStrictEqual(await examine(), [{ code: "backup-recent" }]);
   });
+
+  const timers = host.at("etc/systemd/system/timers.target.wants");
+  for (const code of ["backup-not-enabled", "backup-pending"] as const) {
+    await row(code, async () => {
+      rmSync(host.at("backups"), { recursive: true });
+      mkdirSync(timers, { recursive: true });
+      if (code === "backup-pending") writeFileSync(`${timers}/etcd-backup.timer`, "");
+      const check = { path: "", serviceDirectory: host.at("backups"), hasMember: true, root: host.at("") };
+      const [finding] = await examineBackups(check, new Date());
+      assert.equal(finding!.code, code);
+      await m1.type(findCommand(finding!, "systemctl"));
+      assert.partialDeepStrictEqual(await examineBackups(check, new Date()), [{ code: "backup-recent" }]);
+    });
+  }
 
   await row("backup-missing", async () => {
     for (const begin of ["systemctl", "etcdctl"]) {

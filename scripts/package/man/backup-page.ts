@@ -41,10 +41,10 @@ export function backupPage(dated: PageDate): string {
     ),
     section("Copies"),
     paragraph(
-      "With ETCD_BACKUP_COPY_TO, backups and recorded changes are copied to an S3 bucket, or by a custom command. The command is called as COMMAND put PATH NAME to store a file, COMMAND list to print the names, and COMMAND get NAME PATH to write a copy to a path. Remote copies are never replaced or deleted. If a copy fails, the service fails, and the next run copies what is missing.",
+      "With ETCD_BACKUP_COPY_TO, backups and recorded changes are copied to an S3 bucket, or by a custom command. The command is called as COMMAND put PATH NAME to store a file, COMMAND list to print the names, and COMMAND get NAME PATH to write a copy to a path. All members of a cluster may use one place, and no other cluster's backups go there without consent. Remote copies are never replaced or deleted. If a copy fails, the service fails, and the next run copies what is missing.",
     ),
     paragraph(
-      "With ETCD_BACKUP_ENCRYPT_TO, the copies are encrypted to public keys of age(1), and include the CA and the member list. Local backups are not encrypted. etcdctl restore --prepare --identity KEY starts the rebuilding of a cluster on new machines.",
+      "With ETCD_BACKUP_ENCRYPT_TO, the copies are encrypted to public keys of age(1), and include the CA and the member list. Local backups are not encrypted. etcdctl restore --from URL --identity KEY starts the rebuilding of a cluster on new machines.",
     ),
     section("Retention"),
     paragraph(

@@ -9,12 +9,12 @@
 //                                 see `Backup.divergedAt`
 //   etcd-<time>-r<revision>.<first>.changes
 //                                 changes written after that backup, see change-file.ts
+//   fetched-<digest>-<member>/    copies that a restore has downloaded, see series.ts
 //   .etcd-backup-lock             held during a backup
 //   .etcd-backup-in-progress/     the snapshot being verified, and the test restore
 //   .etcd-backup-*                see state-files.ts
-import { mkdir, readdir, rename, rm, stat, statfs, utimes } from "node:fs/promises";
+import { mkdir, readdir, rename, rm, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
-import { humanBytes } from "../../platform/base/index.ts";
 import {
   type Account,
   actAs,
@@ -36,6 +36,7 @@ import { backupStem, parseChangeFileName } from "./change-file.ts";
 const directoryMode = 0o700;
 const lockName = ".etcd-backup-lock";
 const clearRetriesMax = 5;
+export const fetchedPrefix = "fetched-";
 export const scratchName = ".etcd-backup-in-progress";
 
 /** The names of the files that backups and change recording create. */
@@ -83,8 +84,6 @@ export interface BackupDirectory {
   readonly staged: string;
   /** Existing backups, the newest first. */
   list(): Promise<Backup[]>;
-  /** @throws {Error} if the file system has less than `bytes` of free space */
-  requireSpace(bytes: number, what: string): Promise<void>;
   /**
    * Turns the snapshot into a backup, durably.
    * @param facts.doubt - why the backup is not verified, which is written to its marker file
@@ -126,14 +125,6 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
     restored: join(scratch, "restored"),
     staged: join(scratch, "copy"),
     list: () => listBackups(path),
-    async requireSpace(bytes, what) {
-      const { bavail, bsize } = await statfs(path);
-      const free = bavail * bsize;
-      if (free >= bytes) return;
-      throw new Error(
-        `${path} has ${humanBytes(free)} free, but ${what} need ${humanBytes(bytes)}; free up space or choose another --directory`,
-      );
-    },
     accept: (backup, { takenAt, doubt = "" }) =>
       asOwner(async () => {
         const { name, marker, isInterim } = backup;
@@ -308,7 +299,9 @@ export function parseBackups(names: Iterable<string>): Backup[] {
 
 /** Whether the file may be a snapshot of any tool. Dot files are locks, and a .part file is incomplete. */
 export function isSnapshotName(name: string): boolean {
-  return !/^\.|\.(part|unverified|stale|interim|diverged|cluster\.age|changes(\.partial|\.age)?)$/.test(name);
+  return !/^\.|^ACCEPT-PREFIX$|\.(part|unverified|stale|interim|diverged|cluster\.age|changes(\.partial|\.age)?)$/.test(
+    name,
+  );
 }
 
 const form = /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z-r(\d{1,16})\.db$/;

@@ -14,7 +14,7 @@ import { type ConfValues, editConf, parseConf } from "../settings/edit-conf.ts";
 import { system } from "../system.ts";
 import { type BackupUnits, findBackupConf, findBackupUnits } from "./backup-service.ts";
 import { parseS3Credentials } from "./s3-credentials.ts";
-import { backupVariable, copyDefaults, type Environment, parseCopySettings } from "./settings.ts";
+import { backupVariable, copyDefaults, type Environment, parseCopySettings, savedSettings } from "./settings.ts";
 
 /** Plain JSON. What it does not mention stays on a machine as it is, so it never ends a machine's backups. */
 export interface PortableBackups {
@@ -38,9 +38,7 @@ const embeddedFiles = [
 ] as const;
 
 const sharedVariables = [
-  ...["keep", "keep-for", "keep-at-least", "continuous", "copy-to", "copy-region", "copy-style", "encrypt-to"].map(
-    backupVariable,
-  ),
+  ...[...savedSettings, "copy-to", "copy-region", "copy-style"].map(backupVariable),
   ...embeddedFiles.map(({ variable }) => variable),
   "AWS_PROFILE",
 ];

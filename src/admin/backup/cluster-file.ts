@@ -3,8 +3,8 @@
 //
 //   etcd-<time>-r<revision>.v<number>-<digest>.cluster.age
 //
-// It is JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], caState, settings }. Release 1.0 wrote no
-// version, and its names sort before those with one.
+// It is JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], caState, settings, backups }. Release 1.0
+// wrote no version, and its names sort before those with one.
 
 import { createHash } from "node:crypto";
 import { readTrusted } from "../../platform/host/index.ts";
@@ -20,9 +20,11 @@ export interface ClusterFile {
   readonly caState?: string;
   /** The operator's settings for the machine's member. Absent if there are none, and in files of release 1.0. */
   readonly settings?: Readonly<Record<string, string>>;
+  /** The variables of backup.conf that do not concern the bucket. Absent in files of release 1.4 and earlier. */
+  readonly backups?: Readonly<Record<string, string>>;
 }
 
-export type MachineFacts = Pick<BackupTarget, "sharedCaFile" | "settings">;
+export type MachineFacts = Pick<BackupTarget, "sharedCaFile" | "settings" | "memberName" | "backups">;
 
 const suffix = `.cluster${encryptedSuffix}`;
 
@@ -46,11 +48,11 @@ export function nameClusterFile(
 
 export async function formatClusterFile(
   view: ClusterView | undefined,
-  { sharedCaFile, settings = {} }: MachineFacts,
+  { sharedCaFile, settings = {}, backups }: MachineFacts,
 ): Promise<string> {
   const members = (view?.members ?? []).map(({ id: _, ...member }) => member);
   const caState = sharedCaFile && (await readCa(sharedCaFile));
-  return JSON.stringify({ members, caState, ...(Object.keys(settings).length > 0 && { settings }) });
+  return JSON.stringify({ members, caState, ...(Object.keys(settings).length > 0 && { settings }), backups });
 }
 
 /** Returns undefined if the file is missing or inaccessible, as it is when the cluster uses an offline CA. */

@@ -4,16 +4,25 @@ import { createReadStream } from "node:fs";
 import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Account, actAs, pathExists } from "../../platform/host/index.ts";
-import { type Backup, listMarkers, parseBackups, parseStem, scratchName } from "./backup-directory.ts";
+import { type Backup, listBackups, listMarkers, parseBackups, parseStem, scratchName } from "./backup-directory.ts";
 import { parseChangeFileName } from "./change-file.ts";
 import { findNextPiece, groupPieces, type Piece, parseOffset, reachesSize } from "./change-pieces.ts";
-import { formatClusterFile, type MachineFacts, nameClusterFile, selectClusterFiles } from "./cluster-file.ts";
+import { formatClusterFile, type MachineFacts, nameClusterFile } from "./cluster-file.ts";
 import { type CopySettings, openCopyStore } from "./copies.ts";
 import type { CopyStore } from "./copy-store.ts";
 import { type Encryption, encryptedSuffix, openEncryption, withoutEncryptedSuffix } from "./encryption.ts";
 import { quietBytesMax, roundsPerListingMax } from "./limits.ts";
 import { listCopies, toStem } from "./list-copies.ts";
-import { readClusterState, recallCluster } from "./state-files.ts";
+import {
+  checkNewWriter,
+  findOwnSeries,
+  listClaims,
+  nameClaim,
+  openSeries,
+  rejectEncrypted,
+  type Series,
+} from "./series.ts";
+import { consentName, readClusterState, recallCluster } from "./state-files.ts";
 
 interface CopierOptions {
   readonly copies: CopySettings;
@@ -36,11 +45,19 @@ interface Round {
   readonly failures: string[];
 }
 
+interface Upload {
+  readonly name: string;
+  /** A path, or a function that writes a temporary file. */
+  readonly source: string | ((to: string) => Promise<void>);
+}
+
 export class Copier {
   readonly #options: CopierOptions;
   /** The copies of the local backups and of the newest one. A listing takes many requests, so it is cached. */
   #there = new Map<string, number | undefined>();
   #roundsUntilListing = 0;
+  /** The member of the series that `#there` lists. */
+  #member = "";
   /** The stems of the local backups and change files. */
   #stems: ReadonlySet<string> = new Set();
   /** The name of the last failed upload. A copy command may have left a partial file under that name. */
@@ -63,7 +80,7 @@ export class Copier {
     const stems = new Set(names.filter((name) => parseStem(name) !== undefined).map(toStem));
     if (!stems.isSubsetOf(this.#stems)) this.#roundsUntilListing = 0;
     this.#stems = stems;
-    const round = await this.#begin(backups);
+    const round = await this.#begin(backups, machine);
     const attempt = (name: string, work: Promise<void>): Promise<void> =>
       work.catch(async (error: Error) => {
         // A concurrent backup may have pruned the file, which is not a failure.
@@ -92,22 +109,36 @@ export class Copier {
     return this.#there.has(name) || this.#there.has(name + encryptedSuffix);
   }
 
-  async #begin(backups: readonly Backup[]): Promise<Round> {
+  async #begin(backups: readonly Backup[], machine: MachineFacts): Promise<Round> {
     const { copies, owner } = this.#options;
     const encryption = copies.recipients?.length ? await openEncryption(copies.recipients) : undefined;
     const suffix = encryption === undefined ? "" : encryptedSuffix;
-    const store = await openCopyStore(copies, owner);
+    const whole = await openCopyStore(copies, owner);
     // If the cached listing lacks a backup, list again: the process that made the backup has probably copied it.
     if (this.#roundsUntilListing-- <= 0 || backups.some(({ name }) => !this.#there.has(name + suffix))) {
-      await this.#list(store);
+      this.#roundsUntilListing = 0;
+      const series = await this.#claimSeries(whole, { ...machine, isEncrypted: encryption !== undefined });
+      this.#member = series.member;
+      await this.#list(series);
     }
-    // A rebuilt machine may lack the encryption setting, and would then upload the restored backups in plaintext.
-    if (encryption === undefined && selectClusterFiles(this.#there.keys()).length > 0) {
-      throw new Error(
-        `${store.place} has encrypted backups; set ETCD_BACKUP_ENCRYPT_TO, or use another place for unencrypted ones`,
-      );
-    }
-    return { store, encryption, suffix, copied: [], failures: [] };
+    if (encryption === undefined) rejectEncrypted(whole, this.#there.keys());
+    return { store: openSeries(whole, this.#member), encryption, suffix, copied: [], failures: [] };
+  }
+
+  /** Returns this machine's series, with a claim for its newest backup. @throws {Error} if it must not write there */
+  async #claimSeries(whole: CopyStore, machine: MachineFacts & { readonly isEncrypted: boolean }): Promise<Series> {
+    const { directory, owner } = this.#options;
+    const [newest] = await listBackups(directory);
+    const { series, isContinued } = await findOwnSeries(whole, { ...machine, directory });
+    if (newest === undefined) return series;
+    const clusterId = (await recallCluster(directory))?.view?.clusterId ?? "";
+    const claims = await listClaims(whole);
+    if (!isContinued) await checkNewWriter(whole, { ...machine, directory, clusterId, claims });
+    const name = nameClaim({ member: series.member, clusterId }, newest);
+    if (!claims.some((claim) => claim.name === name))
+      await this.#upload(whole, { name, source: (to) => writeNew(to, "") });
+    await actAs(owner, () => rm(join(directory, consentName), { force: true }));
+    return series;
   }
 
   async #list(store: CopyStore): Promise<void> {
@@ -181,27 +212,28 @@ export class Copier {
     await this.#put(round, { name, source: (to) => encryption.encryptText(text, to) });
   }
 
-  /** Does nothing if the copy exists. The source is a path, or a function that writes a temporary file. */
-  async #put(
-    { store, copied }: Round,
-    { name, source }: { readonly name: string; readonly source: string | ((to: string) => Promise<void>) },
-  ): Promise<void> {
+  /** Does nothing if the copy exists. */
+  async #put({ store, copied }: Round, { name, source }: Upload): Promise<void> {
     if (this.#there.has(name)) return;
+    await this.#upload(store, { name, source }).catch((error: unknown) => {
+      this.#failedName = name;
+      throw error;
+    });
+    if (this.#failedName === name) this.#failedName = undefined;
+    this.#there.set(name, undefined);
+    copied.push(name);
+  }
+
+  async #upload(store: CopyStore, { name, source }: Upload): Promise<void> {
     const { owner, staged } = this.#options;
     const discard = (): Promise<void> => actAs(owner, () => rm(staged, { force: true }));
     try {
       await discard();
       if (typeof source !== "string") await actAs(owner, () => source(staged));
       await store.put(typeof source === "string" ? source : staged, name);
-    } catch (error) {
-      this.#failedName = name;
-      throw error;
     } finally {
       await discard();
     }
-    if (this.#failedName === name) this.#failedName = undefined;
-    this.#there.set(name, undefined);
-    copied.push(name);
   }
 }
 

@@ -8,12 +8,15 @@ import { withAuthenticated } from "../connection.ts";
 import type { Reporter } from "../reporter.ts";
 import { saveSnapshotFile } from "../snapshot-file.ts";
 import type { BackupDirectory } from "./backup-directory.ts";
+import { makeSpace } from "./disk-space.ts";
 import { type BackupTarget, describeRejection, findSources, type Source } from "./find-sources.ts";
 import { snapshotAttemptsMax } from "./limits.ts";
 import { type Comparison, compareWithMajority } from "./majority-hash.ts";
 import { type StoreLog, unlessAborted } from "./operation.ts";
+import type { BackupSettings } from "./settings.ts";
 
 interface DownloadOptions {
+  readonly settings: BackupSettings;
   readonly target: BackupTarget;
   readonly reporter: Reporter;
   readonly storeLog: StoreLog;
@@ -67,12 +70,21 @@ export async function downloadSnapshot(directory: BackupDirectory, options: Down
  */
 async function downloadAndCompare(
   source: Source,
-  { directory, target, signal }: DownloadOptions & { readonly directory: BackupDirectory },
+  { directory, target, signal, settings, reporter }: DownloadOptions & { readonly directory: BackupDirectory },
 ): Promise<Pick<Download, "sizeBytes" | "comparison">> {
   const configured = target.connect.clientOptions.endpoints;
+  const reserve = (databaseBytes: number): Promise<void> =>
+    makeSpace(directory, {
+      dataDir: target.dataDir,
+      databaseBytes,
+      bytes: 2 * databaseBytes + restoreExtraBytes,
+      what: "the backup and its test restore",
+      countMin: settings.retention.countMin,
+      reporter,
+    });
   for (let attempt = 1; ; attempt++) {
     await actAs(directory.owner, () => rm(directory.unverified, { force: true }));
-    const sizeBytes = await downloadFrom(source, directory, signal);
+    const sizeBytes = await downloadFrom(source, { directory, reserve, signal });
     const {
       hash: value,
       compactRevision,
@@ -114,12 +126,17 @@ function formatCauses({ message, cause }: Error): string {
   return cause instanceof Error ? `${message}: ${formatCauses(cause)}` : message;
 }
 
-function downloadFrom({ connect }: Source, directory: BackupDirectory, signal: AbortSignal): Promise<number> {
+type Reserve = (databaseBytes: number) => Promise<void>;
+
+function downloadFrom(
+  { connect }: Source,
+  { directory, reserve, signal }: { directory: BackupDirectory; reserve: Reserve; signal: AbortSignal },
+): Promise<number> {
   return withAuthenticated(
     connect,
     () => new Client(connect.clientOptions),
     (client) => {
-      const pieces = withSpaceCheck(client.snapshot({ signal }), directory);
+      const pieces = withSpaceCheck(client.snapshot({ signal }), reserve);
       return saveSnapshotFile(directory.unverified, pieces, { onOpened: () => {}, owner: directory.owner });
     },
   );
@@ -128,14 +145,11 @@ function downloadFrom({ connect }: Source, directory: BackupDirectory, signal: A
 /** Passes the chunks through. Fails if there is not enough disk space for them and the test restore. */
 async function* withSpaceCheck(
   responses: AsyncIterable<etcdserverpb.SnapshotResponse>,
-  directory: BackupDirectory,
+  reserve: Reserve,
 ): AsyncGenerator<Buffer> {
   let isFirst = true;
   for await (const { blob, remainingBytes } of responses) {
-    if (isFirst) {
-      const bytes = blob.length + Number(remainingBytes);
-      await directory.requireSpace(2 * bytes + restoreExtraBytes, "the backup and its test restore");
-    }
+    if (isFirst) await reserve(blob.length + Number(remainingBytes));
     isFirst = false;
     yield blob;
   }

@@ -65,10 +65,7 @@ export async function openEncryption(recipients: readonly string[]): Promise<Enc
  */
 export async function openDecryption(identityFile: string): Promise<Decryption> {
   const decrypter = new (await import("age-encryption")).Decrypter();
-  const lines = decodeFileText(await readFile(identityFile))
-    .split("\n")
-    .map((line) => line.trim());
-  const keys = lines.filter((line) => line !== "" && !line.startsWith("#"));
+  const keys = await readIdentities(identityFile);
   const invalid = new Error(`${identityFile} is not an identity file of age; expected lines of AGE-SECRET-KEY-...`);
   if (keys.length === 0) throw invalid;
   try {
@@ -87,6 +84,17 @@ export async function openDecryption(identityFile: string): Promise<Decryption> 
         .catch((error: Error) => fail(name, error)),
     decryptText: (name, bytes) => decrypter.decrypt(bytes, "text").catch((error: Error) => fail(name, error)),
   };
+}
+
+/** The public keys of an identity file that `openDecryption` has accepted. */
+export async function listRecipients(identityFile: string): Promise<string[]> {
+  const { identityToRecipient } = await import("age-encryption");
+  return Promise.all((await readIdentities(identityFile)).map((key) => identityToRecipient(key)));
+}
+
+async function readIdentities(identityFile: string): Promise<string[]> {
+  const lines = decodeFileText(await readFile(identityFile)).split("\n");
+  return lines.map((line) => line.trim()).filter((line) => line !== "" && !line.startsWith("#"));
 }
 
 /** Reads a chunk when one is requested, so that memory does not grow with the file. */

@@ -1,4 +1,4 @@
-// Downloads the copies that a restore needs and the backup directory lacks.
+// Downloads the copies of one series that a restore needs, unless an earlier one has left them in the directory.
 
 import { createReadStream } from "node:fs";
 import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
@@ -40,10 +40,7 @@ interface Fetch extends FetchOptions {
   readonly fetched: Fetched;
 }
 
-/**
- * Lists the copies from the newest backup back to the target, with all pieces of the changes that lead to it. The
- * directory must exist.
- */
+/** Lists the copies from the newest backup back to the target, with all pieces of the changes that lead to it. */
 export async function listForRestore(
   target: RestoreTarget,
   { store, directory }: Pick<FetchOptions, "store" | "directory">,
@@ -102,10 +99,11 @@ async function selectChangeFiles(
   elsewhere: readonly string[],
   { target, directory }: { readonly target: RestoreTarget; readonly directory: string },
 ): Promise<ChangeFileName[]> {
+  const own = (await pathExists(directory)) ? await readdir(directory) : [];
   return elsewhere
     .toSorted()
     .flatMap((name) => parseChangeFileName(name) ?? [])
-    .filter(selectNeeded([...elsewhere, ...(await readdir(directory))], target))
+    .filter(selectNeeded([...elsewhere, ...own], target))
     .filter(({ firstRevision }) => target.kind !== "revision" || firstRevision <= target.revision);
 }
 

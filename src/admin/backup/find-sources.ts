@@ -23,12 +23,16 @@ export interface BackupTarget {
   readonly connect: ConnectOptions;
   /** Whether the endpoints are those of this machine's member, which stays in its cluster when it moves. */
   readonly isOwnMember: boolean;
+  /** The name of this machine's member, or undefined if the machine has no member. */
+  readonly memberName?: string | undefined;
   /** The data directory of this machine's member, or undefined if the machine has no member. */
   readonly dataDir: string | undefined;
   /** The path of the shared CA's file on this machine, which need not exist. Undefined without TLS. */
   readonly sharedCaFile: string | undefined;
   /** The settings to save for the machines of a rebuilt cluster. Undefined if there is no settings file. */
   readonly settings?: Readonly<Record<string, string>> | undefined;
+  /** See `ClusterFile`. */
+  readonly backups?: Readonly<Record<string, string>>;
 }
 
 export interface Source {

@@ -10,11 +10,12 @@ import { becomeAccount, nameProcess } from "../../platform/host/index.ts";
 import { tryLock } from "../../store/datadir/layout/index.ts";
 import type { Reporter } from "../reporter.ts";
 import { mayQueryAuth, queryAuth } from "./auth-state.ts";
-import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
+import { type Backup, describeBackup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
 import { Copier } from "./copier.ts";
+import { requireSpace } from "./disk-space.ts";
 import { describeBreak, findSources, ignoreClientError, queryView } from "./find-sources.ts";
 import { InterimBackups } from "./interim-backups.ts";
-import { backupRetryMsMax, copyChangesEveryMs, retryMs } from "./limits.ts";
+import { backupRetryMsMax, changeFileBytesMax, copyChangesEveryMs, retryMs } from "./limits.ts";
 import { type BackupOptions, rethrowAsFailedBackup, saveBackup } from "./make-backup.ts";
 import { RecorderStatus } from "./recorder-status.ts";
 import { findResumePosition } from "./resume-position.ts";
@@ -182,6 +183,11 @@ class Recorder {
     const reason = describeBreak(before, firstView);
     if (reason !== undefined) throw new GapError(reason);
     if (backup.takenAtMs < historySinceMs) throw new GapError("there is no backup of the cluster's current history");
+    const { dataDir } = await this.#options.findTarget();
+    const { sizeBytes: databaseBytes } = await describeBackup(directory, backup);
+    const checkSpace = () =>
+      requireSpace(directory, { dataDir, databaseBytes, bytes: changeFileBytesMax, what: "the changes" });
+    await checkSpace();
     const position = await findResumePosition(directory, { backup, historySinceMs });
     const client = new Client(connect.clientOptions);
     let view = firstView;
@@ -190,6 +196,7 @@ class Recorder {
       reporter.info(`recording changes after revision ${last}, with ${backup.name}, from ${endpoint}`);
     };
     const onProgress = async (revision: number, currentAtMs: number | undefined): Promise<boolean> => {
+      await checkSpace();
       const seen = await queryView(client, { ...connect.options, signal }).catch(ignoreClientError);
       // The client may have reconnected to a restored cluster. End the session, so that the next one checks for a gap.
       if (describeBreak(view, seen) !== undefined) return true;

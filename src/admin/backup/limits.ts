@@ -34,6 +34,9 @@ export const clockErrorMsMax = 60_000;
 /** The maximum number of snapshots to take from one member while compactions prevent comparing the hashes. */
 export const snapshotAttemptsMax = 3;
 
+/** The space that stays free for a member's WAL: eight segments of 64 MiB. */
+export const memberWalBytes = 512 << 20;
+
 /** The longest time between two backups of the daily timer. */
 export const dailyPauseMsMax = 25 * 60 * 60 * 1_000;
 /** The search for another history looks back over that time, but no further than this many backups. */

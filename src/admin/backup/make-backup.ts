@@ -1,6 +1,6 @@
 // Makes one backup: the snapshot, its test restore, the removal of old ones, and the metrics.
 
-import { rm } from "node:fs/promises";
+import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { errorMessage } from "../../platform/base/index.ts";
@@ -15,6 +15,7 @@ import {
   BackupRunningError,
   createBackupEntry,
   describeBackup,
+  fetchedPrefix,
   isInOrder,
   isVerified,
   nameStepMs,
@@ -31,7 +32,14 @@ import { downloadSnapshot } from "./download-snapshot.ts";
 import { withoutEncryptedSuffix } from "./encryption.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
 import { findDivergence } from "./histories.ts";
-import { clockErrorMsMax, copyRetryAgeMsMax, gapBackupsMax, namingWaitMsMax, retryMs } from "./limits.ts";
+import {
+  clockErrorMsMax,
+  copyRetryAgeMsMax,
+  dailyPauseMsMax,
+  gapBackupsMax,
+  namingWaitMsMax,
+  retryMs,
+} from "./limits.ts";
 import { listCopies, toStem } from "./list-copies.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
@@ -110,6 +118,7 @@ export async function saveBackup(options: BackupOptions): Promise<BackupResult> 
     await Promise.allSettled([copying]);
     if (options.signal.aborted) await copying;
     const pruning = await prune(directory, made.backup, settings);
+    await removeFetched(directory, clock).catch((error: Error) => options.reporter.warn(`warning: ${error.message}`));
     return { ...made, pruning, copied: await copying };
   };
   return withMetrics(work, { ...options, directory, begunMs });
@@ -163,6 +172,14 @@ async function copyBackups(
     throw new Error(`${saved.name} is saved, but not copied: ${failure.reason}`, { cause: error });
   } finally {
     await actAs(owner, () => writeCopyFailure(path, failure));
+  }
+}
+
+/** Removes the copies that a restore has downloaded, once it is long over. */
+async function removeFetched({ path, owner }: BackupDirectory, clock: OperationClock): Promise<void> {
+  for (const name of (await readdir(path)).filter((one) => one.startsWith(fetchedPrefix))) {
+    const isOld = clock.date().getTime() - (await stat(join(path, name))).mtimeMs > dailyPauseMsMax;
+    if (isOld) await actAs(owner, () => rm(join(path, name), { recursive: true }));
   }
 }
 
@@ -340,19 +357,20 @@ interface CopiedBackups {
 }
 
 /**
- * Lists the newest backups in the copy store, which may come from a machine with another clock. Errors are ignored:
- * an unreachable bucket must not prevent the backup, and the later attempt to copy reports it.
+ * Lists the newest backups in this machine's series, which a former machine with another clock may have begun. Errors
+ * are ignored: an unreachable bucket must not prevent the backup, and the later attempt to copy reports it.
  */
 async function listCopiedBackups(
-  { owner }: BackupDirectory,
-  { settings: { copies }, signal, earlier }: Attempt & { readonly earlier: readonly Backup[] },
+  { owner, path: directory }: BackupDirectory,
+  { settings: { copies }, signal, earlier, target }: Attempt & { readonly earlier: readonly Backup[] },
 ): Promise<CopiedBackups> {
   const none: CopiedBackups = { stems: [], backups: [], recorded: 0 };
   if (copies === undefined) return none;
   const { openCopyStore } = await import("./copies.ts");
+  const { findOwnSeries } = await import("./series.ts");
   const parse = (names: readonly string[]): Backup[] => parseBackups(names.map(withoutEncryptedSuffix));
   const list = async (): Promise<CopiedBackups> => {
-    const store = await openCopyStore(copies, owner);
+    const { series: store } = await findOwnSeries(await openCopyStore(copies, owner), { ...target, directory });
     const names = (await listCopies(store, { isEnough: (found) => parse(found).some(isInOrder) })).map(
       ({ name }) => name,
     );

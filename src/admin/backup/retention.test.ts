@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { type Backup, createBackupEntry, newestFirst, parseBackupName } from "./backup-directory.ts";
-import { mayTakeInterim, planPruning, selectSurplusInterim } from "./retention.ts";
+import { mayTakeInterim, planPruning, selectExpendable, selectSurplusInterim } from "./retention.ts";
 
 const secondMs = 1_000;
 const dayMs = 86_400 * secondMs;
@@ -176,4 +176,13 @@ test("while users keep changing, interim backups slow down to one an hour", () =
     [0, 1, 6, 66, 126, 186, 246, 306, 366],
   );
   assert.ok(mayTakeInterim(taken, start - dayMs), "a clock that was ahead does not prevent backups");
+});
+
+test("a full disk takes neither the newest verified backups, nor those with lost revisions", () => {
+  const [a, b, c, d] = daily(4) as [Backup, Backup, Backup, Backup];
+  assert.deepEqual(selectExpendable([d, c, b, a], 2), [a, b]);
+  assert.deepEqual(selectExpendable([{ ...d, marker: "unverified" }, c, b, a], 2), [a]);
+  assert.deepEqual(selectExpendable([{ ...d, isInterim: true }, c, b, a], 3), []);
+  assert.deepEqual(selectExpendable([{ ...d, revision: 5 }, c, b, a], 1), [a]);
+  assert.deepEqual(selectExpendable([{ ...d, divergedAt: "then" }, c, b, a], 1), []);
 });

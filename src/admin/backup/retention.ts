@@ -79,3 +79,18 @@ export function mayTakeInterim(interim: readonly Backup[], nowMs: number): boole
   const pauseMs = interimPausesMs.slice(0, agesMs.length).at(-1) ?? 0;
   return agesMs.every((ms) => ms >= pauseMs);
 }
+
+/**
+ * The backups that may give way if the disk is short of space, oldest first: all before the newest `countMin` verified
+ * ones, except those with revisions that the cluster has lost. `backups` must be sorted newest first.
+ */
+export function selectExpendable(backups: readonly Backup[], countMin: number): Backup[] {
+  const lastKept = backups.filter((backup) => isVerified(backup) && !backup.isInterim)[countMin - 1];
+  if (lastKept === undefined) return [];
+  const isContinued = (old: Backup, n: number): boolean =>
+    backups
+      .slice(0, n)
+      .filter(isInOrder)
+      .every(({ revision, divergedAt }) => revision >= old.revision && divergedAt === old.divergedAt);
+  return backups.filter((old, n) => n > backups.indexOf(lastKept) && isContinued(old, n)).reverse();
+}

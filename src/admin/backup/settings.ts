@@ -17,6 +17,9 @@ export function backupVariable(flagName: string): string {
   return backupVariablePrefix + flagName.toUpperCase().replaceAll("-", "_");
 }
 
+/** The settings that all members share, and that a rebuild gets from the bucket. */
+export const savedSettings = ["keep", "keep-for", "keep-at-least", "continuous", "encrypt-to"];
+
 export interface BackupSettings {
   readonly directory: string;
   readonly retention: Retention;

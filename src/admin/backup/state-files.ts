@@ -4,6 +4,7 @@
 //   .etcd-backup-cluster     written by each backup
 //   .etcd-backup-recorder    written by the recorder every few seconds
 //   .etcd-backup-not-copied  why the last backup could not be copied elsewhere
+//   ACCEPT-PREFIX            the operator's consent to copy to a place with other backups; removed when it was used
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { readTrusted, replaceFile } from "../../platform/host/index.ts";
@@ -59,6 +60,7 @@ export interface RecorderState {
 
 const clusterStateName = ".etcd-backup-cluster";
 const copyFailureName = ".etcd-backup-not-copied";
+export const consentName = "ACCEPT-PREFIX";
 export const recorderStateName = ".etcd-backup-recorder";
 export const recorderLockName = ".etcd-backup-changes-lock";
 

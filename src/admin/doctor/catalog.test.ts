@@ -11,7 +11,7 @@ const codes = `
   access-unrestricted certificate-rejected compaction-missing service-not-enabled
   alarm-corrupt alarm-nospace alarms-none backend-commit-ok backend-commit-slow backup-missing backup-not-configured
   cors-allows-all login-required peer-urls-dead service-status settings-peer-urls-differ settings-unchecked settings-unstartable
-  backup-copy-failed backup-future backup-unverified
+  backup-copy-failed backup-future backup-unverified backup-not-enabled backup-pending backup-of-cluster
   backup-recent backup-stale backup-unreadable certificate-expired certificate-expiring certificate-valid clock-skew
   clocks-ok clocks-unknown cluster-id-mismatch connection-unencrypted database-fragmented database-near-quota
   database-size-ok file-descriptors-high leader-mismatch member-unstarted members-not-queried metrics-unavailable

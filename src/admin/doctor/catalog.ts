@@ -218,6 +218,21 @@ export const doctorCatalog = {
     text: "none found on this machine",
     remedy: `enable daily backups with systemctl enable --now etcd-backup.timer && systemctl start etcd-backup, or specify their location with ${p.setting}`,
   }),
+  "backup-not-enabled": (p: { unit: string }) => ({
+    severity: "warning",
+    text: "this member takes none, so it cannot restore the cluster if the other machines are lost",
+    remedy: backupRemedy(p.unit),
+  }),
+  "backup-pending": (p: { unit: string }) => ({
+    severity: "note",
+    text: "they were enabled within the last hour, and the first is still to come",
+    remedy: `to take it now, run systemctl start ${p.unit}`,
+  }),
+  "backup-of-cluster": (p: { machine: string; ageHours: number }) => ({
+    severity: "note",
+    text: `the cluster's newest verified one, on ${p.machine}, is ${p.ageHours} hours old`,
+    remedy: "until this machine has a recent one, begin a restore on that machine",
+  }),
   "backup-unreadable": (p: { reason: string; setting: string }) => ({
     severity: "note",
     text: `their age is unknown: ${p.reason}`,

@@ -1,6 +1,6 @@
 import { type Finding, sortBySeverity } from "../../platform/base/index.ts";
 import { type ClientTls, examineServer, examineSettings } from "./examine.ts";
-import { type BackupCheck, examineBackups } from "./examine-backups.ts";
+import { type BackupCheck, examineBackups, examineClusterBackups, locateMemberBackups } from "./examine-backups.ts";
 import { examineCluster } from "./examine-cluster.ts";
 import { examineHost, type LocalHost } from "./examine-host.ts";
 import { examineMachines } from "./examine-machines.ts";
@@ -19,15 +19,19 @@ interface DoctorOptions extends GatherOptions {
 
 /** Examines a cluster without changing it. @returns the findings, most severe first @throws {AdminError} */
 export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
-  const { clientTls, backups, host } = options;
+  const { clientTls, host } = options;
   const facts = await gatherFacts(options);
+  const backups = options.backups && (await locateMemberBackups(options.backups, host));
+  const own = backups && (await examineBackups(backups, facts.now));
+  const lacksBackup = own?.every(({ code }) => code !== "backup-recent");
   const remote = [...examineCluster(facts), ...facts.servers.flatMap((server) => examineServer(server, facts))];
   return sortBySeverity([
     ...remote.map((found) => addMemberName(found, facts)),
     ...(host === undefined ? [] : await examineHost(host, { facts, remote })),
     ...(host === undefined ? [] : await examineMachines(host.file, facts)),
     ...(clientTls === undefined ? [] : await examineSettings(clientTls, facts.now)),
-    ...(backups === undefined ? [] : await examineBackups(backups, facts.now)),
+    ...(own ?? []),
+    ...(lacksBackup ? await examineClusterBackups(facts, options.connect) : []),
     ...(backups === undefined ? [] : await examineRecorder(backups, { now: options.now() })),
   ]);
 }

@@ -42,6 +42,33 @@ test("without a path the service's backups are checked, if it exists on this mac
   assert.equal(await describe("", serviceDirectory), `warning: the newest, ${path}, is 33 hours old`);
 });
 
+test("a file that was never verified does not count, and does not hide the age of the last backup", async (t) => {
+  const directory = await place(t);
+  const codes = async (path = directory) => (await examineBackups({ path }, now)).map(({ code }) => code);
+  const other = await fileOf(directory, "snapshot.db", "2030-06-15T11:00:00Z");
+  assert.deepEqual([await codes(), await codes(other)], [["backup-unverified"], ["backup-unverified"]]);
+  await fileOf(directory, "etcd-2030-06-13T000000Z-r2.db", "2030-06-13T00:00:00Z");
+  assert.deepEqual(await codes(), ["backup-stale", "backup-unverified"]);
+  await fileOf(directory, "etcd-2030-06-15T000000Z-r2.db", "2030-06-15T00:00:00Z");
+  assert.deepEqual(await codes(), ["backup-recent"]);
+  await fileOf(directory, "etcd-2030-06-15T000000Z-r2.unverified", "2030-06-15T00:00:00Z");
+  await rm(other);
+  assert.deepEqual(await codes(), ["backup-stale", "backup-unverified"]);
+});
+
+test("a member should have backups, and has an hour for the first", async (t) => {
+  const root = await place(t);
+  const examine = async (hasMember: boolean) =>
+    (await examineBackups({ path: "", serviceDirectory: join(root, "none"), hasMember, root }, now))[0]!.code;
+  assert.deepEqual([await examine(false), await examine(true)], ["backup-not-configured", "backup-not-enabled"]);
+  const timers = join(root, "etc/systemd/system/timers.target.wants");
+  await mkdir(timers, { recursive: true });
+  await fileOf(timers, "etcd-backup.timer", "2030-06-15T11:00:01Z");
+  assert.equal(await examine(true), "backup-pending");
+  await fileOf(timers, "etcd-backup.timer", "2030-06-15T11:00:00Z");
+  assert.equal(await examine(true), "backup-missing");
+});
+
 test("the age of unreadable backups is unknown", async (t) => {
   const directory = await place(t);
   // A name that is too long causes an error other than "missing", even for root, who may read everything.

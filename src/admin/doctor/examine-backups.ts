@@ -1,18 +1,34 @@
-// Findings about the backups on this machine.
+// Findings about the backups on this machine, and about the cluster's newest one if those do not suffice.
 
 import type { Stats } from "node:fs";
-import { readdir, stat } from "node:fs/promises";
+import { lstat, readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { errorMessage, type Finding } from "../../platform/base/index.ts";
-import { describeBackup, isSnapshotName, listBackups, parseBackups, readDoubt } from "../backup/backup-directory.ts";
+import { type ConditionReport, conditionsPath, errorMessage, type Finding } from "../../platform/base/index.ts";
+import {
+  type Backup,
+  describeBackup,
+  isSnapshotName,
+  isVerified,
+  listBackups,
+  parseBackups,
+  readDoubt,
+} from "../backup/backup-directory.ts";
+import { findBackupConf, findBackupUnits, findDefaultDirectory } from "../backup/backup-service.ts";
 import { clockErrorMsMax } from "../backup/limits.ts";
-import { backupDirectoryDefault } from "../backup/settings.ts";
+import { backupDirectoryDefault, backupVariable } from "../backup/settings.ts";
 import { describeUncopied, readCopyFailure } from "../backup/state-files.ts";
+import type { ConnectOptions } from "../connection.ts";
+import { fetchPage } from "../fetch-page.ts";
 import { findHiddenUnits } from "../hidden-units.ts";
+import { parseConf } from "../settings/edit-conf.ts";
 import { finding } from "./catalog.ts";
+import type { LocalHost } from "./examine-host.ts";
+import type { ClusterFacts } from "./facts.ts";
 
 const hourMs = 3_600 * 1_000;
 const ageHoursMax = 24;
+/** The first backup is due this long after the timer was enabled. It may have to wait for the member. */
+const firstBackupMsMax = hourMs;
 
 const about = "backups";
 
@@ -22,21 +38,38 @@ export interface BackupCheck {
   readonly serviceDirectory?: string;
   /** How the user can specify another location, for remedies. */
   readonly setting?: string;
+  /** Whether systemd runs a member on this machine, which should then take backups. */
+  readonly hasMember?: boolean;
+  /** The directory that stands for `/`. */
+  readonly root?: string;
 }
 
-export async function examineBackups(
-  { path, serviceDirectory = backupDirectoryDefault, setting = "--backup PATH" }: BackupCheck,
-  now: Date,
-): Promise<Finding[]> {
-  const timerLink = `/etc/systemd/system/timers.target.wants/etcd-backup${findInstance(serviceDirectory)}.timer`;
-  const isEnabled = async () => (await statIfExists(timerLink)) && !(await findHiddenUnits()).has("etcd-backup.timer");
+export async function examineBackups(check: BackupCheck, now: Date): Promise<Finding[]> {
+  const { path, serviceDirectory = backupDirectoryDefault, setting = "--backup PATH", root = "/" } = check;
+  const place = path || serviceDirectory;
+  const unit = `etcd-backup${findInstance(place)}`;
   try {
-    const isExpected = path !== "" || (await statIfExists(serviceDirectory)) || (await isEnabled());
-    if (isExpected) return await examinePath(path || serviceDirectory, now);
+    const isHidden = (await findHiddenUnits(root)).has("etcd-backup.timer");
+    const link = join(root, `/etc/systemd/system/timers.target.wants/${unit}.timer`);
+    const enabled = isHidden ? undefined : await lstat(link).catch(() => undefined);
+    if (path === "" && enabled === undefined && !(await statIfExists(place))) {
+      const isMissed = check.hasMember === true && !isHidden;
+      return [
+        isMissed
+          ? finding("backup-not-enabled", about, { unit })
+          : finding("backup-not-configured", about, { setting }),
+      ];
+    }
+    const findings = await examinePath(place, { now, unit });
+    if (findings.length > 0) return findings;
+    const isPending =
+      path === "" && enabled !== undefined && Math.abs(now.getTime() - enabled.mtimeMs) < firstBackupMsMax;
+    return [
+      isPending ? finding("backup-pending", about, { unit }) : finding("backup-missing", about, { path: place, unit }),
+    ];
   } catch (error) {
     return [finding("backup-unreadable", about, { reason: errorMessage(error), setting })];
   }
-  return [finding("backup-not-configured", about, { setting })];
 }
 
 /** Returns `@NAME` if this is the backup directory of the instance etcd@NAME, and an empty string otherwise. */
@@ -45,11 +78,16 @@ export function findInstance(directory: string): string {
   return isOfService && basename(directory) !== basename(backupDirectoryDefault) ? `@${basename(directory)}` : "";
 }
 
-async function examinePath(place: string, now: Date): Promise<Finding[]> {
-  const unit = `etcd-backup${findInstance(place)}`;
-  const newest = await findNewest(place);
-  if (newest === undefined) return [finding("backup-missing", about, { path: place, unit })];
-  const { path, takenAtMs, doubt } = newest;
+/** Returns no findings if there is no snapshot. */
+async function examinePath(
+  place: string,
+  { now, unit }: { readonly now: Date; readonly unit: string },
+): Promise<Finding[]> {
+  const files = await findNewest(place);
+  if (files.length === 0) return [];
+  const verified = files.find(({ doubt }) => doubt === undefined);
+  // An unverified file never makes an old backup look recent.
+  const { path, takenAtMs } = verified ?? files[0]!;
   const ageMs = now.getTime() - takenAtMs;
   const ageHours = Math.max(Math.floor(ageMs / hourMs), 0);
   const findings: Finding[] = [];
@@ -57,7 +95,11 @@ async function examinePath(place: string, now: Date): Promise<Finding[]> {
     findings.push(finding("backup-future", about, { path, takenAt: new Date(takenAtMs).toISOString(), unit }));
   }
   if (ageHours > ageHoursMax) findings.push(finding("backup-stale", about, { path, ageHours, unit }));
-  if (doubt !== undefined) findings.push(finding("backup-unverified", about, { path, reason: doubt, unit }));
+  // Beside a recent backup, a snapshot of another tool does not matter.
+  const newest = verified !== undefined && findings.length === 0 ? files.find(({ isOwn }) => isOwn)! : files[0]!;
+  if (newest.doubt !== undefined) {
+    findings.push(finding("backup-unverified", about, { path: newest.path, reason: newest.doubt, unit }));
+  }
   if (findings.length === 0) findings.push(finding("backup-recent", about, { path, ageHours }));
   const failure = await readCopyFailure(place);
   if (failure === undefined) return findings;
@@ -77,27 +119,72 @@ function statIfExists(path: string): Promise<Stats | undefined> {
 interface FoundFile {
   readonly path: string;
   readonly takenAtMs: number;
+  /** Whether `etcdctl backup` has made it. */
+  readonly isOwn: boolean;
   /** The reason why the backup is not verified. */
-  readonly doubt?: string | undefined;
+  readonly doubt: string | undefined;
 }
 
-/** Returns the last backup by name, even if earlier ones have later dates, or a newer snapshot of another tool. */
-async function findNewest(path: string): Promise<FoundFile | undefined> {
+/**
+ * Returns the last backup and the last verified one by name, even if earlier ones have later dates, and the newest
+ * snapshot of another tool. The newest is first.
+ */
+async function findNewest(path: string): Promise<FoundFile[]> {
   const facts = await statIfExists(path);
-  if (facts === undefined) return undefined;
-  if (!facts.isDirectory()) return { path, takenAtMs: facts.mtimeMs };
-  const names = (await readdir(path, { withFileTypes: true }))
-    .filter((entry) => entry.isFile())
-    .map(({ name }) => name);
-  const backups = parseBackups(names);
-  const files: FoundFile[] = [];
-  for (const last of backups.slice(0, 1)) {
-    const { takenAtMs } = await describeBackup(path, last);
-    files.push({ path: join(path, last.name), takenAtMs, doubt: await readDoubt(path, last) });
-  }
-  for (const name of names.filter(isSnapshotName)) {
-    if (backups.some((backup) => backup.name === name)) continue;
-    files.push({ path: join(path, name), takenAtMs: (await stat(join(path, name))).mtimeMs });
-  }
-  return files.sort((a, b) => b.takenAtMs - a.takenAtMs)[0];
+  if (facts === undefined) return [];
+  const directory = facts.isDirectory() ? path : dirname(path);
+  const entries = await readdir(directory, { withFileTypes: true });
+  const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name);
+  const snapshots = facts.isDirectory() ? names.filter(isSnapshotName) : [basename(path)];
+  const backups = parseBackups(names).filter(({ name }) => snapshots.includes(name));
+  const describeOwn = async (backup: Backup): Promise<FoundFile> => ({
+    path: join(directory, backup.name),
+    takenAtMs: (await describeBackup(directory, backup)).takenAtMs,
+    isOwn: true,
+    doubt: await readDoubt(directory, backup),
+  });
+  const describeOther = async (name: string): Promise<FoundFile> => ({
+    path: join(directory, name),
+    takenAtMs: (await stat(join(directory, name))).mtimeMs,
+    isOwn: false,
+    doubt: "etcdctl backup did not make it, so it has had no test restore",
+  });
+  const own = await Promise.all([backups[0] ?? [], backups.find(isVerified) ?? []].flat().map(describeOwn));
+  const others = await Promise.all(
+    snapshots.filter((name) => !backups.some((one) => one.name === name)).map(describeOther),
+  );
+  const [other] = others.sort((a, b) => b.takenAtMs - a.takenAtMs);
+  return other === undefined || other.takenAtMs <= (own[0]?.takenAtMs ?? 0) ? own : [other, ...own];
+}
+
+/** Adds what follows from this machine's member: where its service keeps the backups, and that it should have some. */
+export async function locateMemberBackups(check: BackupCheck, host: LocalHost | undefined): Promise<BackupCheck> {
+  if (host === undefined || findBackupUnits(host.file) === undefined) return check;
+  const conf = parseConf(await readFile(findBackupConf(host.file)).catch(() => Buffer.alloc(0)));
+  const isMember = !(host.settings instanceof Error) && host.settings.proxy === "off";
+  return {
+    serviceDirectory: conf.get(backupVariable("directory")) ?? findDefaultDirectory(host.file),
+    hasMember: isMember && (await statIfExists("/run/systemd/system")) !== undefined,
+    ...check,
+  };
+}
+
+/** Reports the newest verified backup that any member knows of on its machine. Those of release 1.4 do not tell. */
+export async function examineClusterBackups(
+  { members = [], now }: Pick<ClusterFacts, "members" | "now">,
+  { clientOptions, options }: ConnectOptions,
+): Promise<Finding[]> {
+  const query = async ({ name, clientUrls }: (typeof members)[number]) => {
+    const request = { path: conditionsPath, timeoutMs: options.timeoutMs || 5_000 };
+    const { text } = await fetchPage({ ...clientOptions, endpoints: clientUrls.slice(0, 1) }, request);
+    const report = JSON.parse(text) as ConditionReport;
+    return report.role === "member" && report.backupAtMs ? [{ name, atMs: report.backupAtMs }] : [];
+  };
+  const reports = (await Promise.all(members.map((member) => query(member).catch(() => [])))).flat();
+  const [newest] = reports
+    .filter(({ atMs }) => atMs <= now.getTime() + clockErrorMsMax)
+    .sort((a, b) => b.atMs - a.atMs);
+  if (newest === undefined) return [];
+  const ageHours = Math.max(Math.floor((now.getTime() - newest.atMs) / hourMs), 0);
+  return [finding("backup-of-cluster", about, { machine: newest.name, ageHours })];
 }

@@ -52,6 +52,8 @@ interface RestoreRequest {
   /** The revision after the restore. 0 keeps the restored revision; the default is far above all known revisions. */
   readonly raiseTo: number | undefined;
   readonly mayDisableAuth: boolean;
+  /** Whether one command restores all members. Its repetition then goes on, although the first ones have had writes. */
+  readonly isForAll: boolean;
 }
 
 export interface RestorePlan extends RestoreFacts, RestoreRequest {
@@ -71,7 +73,7 @@ export interface RestorePlan extends RestoreFacts, RestoreRequest {
 /** @throws {AdminError} */
 export function planRestore(facts: RestoreFacts, request: RestoreRequest): RestorePlan {
   const { known, members, model, note, isWritten, settings } = facts;
-  if (model !== undefined) rejectFormerMember(model, facts);
+  if (model !== undefined) rejectFormerMember(model, { ...facts, ...request });
   const knownIds = known.members.flatMap(({ id }) => (id === undefined ? [] : [formatHexId(id)]));
   // Until a restore is complete, the cluster from before it may still be running.
   const earlierIds = isWritten ? [] : (note?.replacedIds ?? []);
@@ -90,13 +92,14 @@ export function planRestore(facts: RestoreFacts, request: RestoreRequest): Resto
   };
 }
 
-function isRepeat(facts: RestoreFacts, { token, raiseTo }: RestoreRequest): boolean {
+function isRepeat(facts: RestoreFacts, { token, raiseTo, isForAll }: RestoreRequest): boolean {
   const { chosen, model, note, isWritten } = facts;
   if (note === undefined) return false;
   if (model !== undefined) return isKept(facts, model.restored.token);
   const isSamePoint = note.revision === chosen?.revision && note.backup === basename(chosen.point.snapshot);
   const hasSameOptions = note.name === token && (raiseTo === undefined || raiseTo === (note.raisedTo ?? 0));
-  return !isWritten && isSamePoint && hasSameOptions && isKept(facts, note.token);
+  const mayKeep = !isWritten || (isForAll && note.isUnconfirmed === true);
+  return mayKeep && isSamePoint && hasSameOptions && isKept(facts, note.token);
 }
 
 /** @throws {AdminError} if the member is running and the restore has no way to stop it */
@@ -150,10 +153,13 @@ function isKept({ members, model, note }: RestoreFacts, token: string): boolean 
  * the entries that it has acknowledged, which breaks raft's safety.
  * @throws {AdminError}
  */
-function rejectFormerMember({ label, own, restored }: Model, { note, isWritten }: RestoreFacts): void {
+function rejectFormerMember(
+  { label, own, restored }: Model,
+  { note, isWritten, isForAll }: RestoreFacts & RestoreRequest,
+): void {
   const advice = `Nothing was changed. To restore the cluster again, restore ${label} first`;
   if (note?.token === restored.token) {
-    if (!isWritten || note.isUnconfirmed === true) return;
+    if (!isWritten || note.isUnconfirmed === true || isForAll) return;
     throw new AdminError(`this member has been in the cluster of ${label} since ${note.restoredAt}. ${advice}`);
   }
   if (own.clientUrls.length === 0) return;
@@ -167,8 +173,8 @@ function rejectFormerMember({ label, own, restored }: Model, { note, isWritten }
  * the member would rejoin the cluster that has those writes, and get them back.
  * @throws {AdminError}
  */
-function rejectWrittenData({ isWritten, note }: RestorePlan, { token }: RestoredPoint): void {
-  if (!isWritten || note?.token !== token) return;
+function rejectWrittenData({ isWritten, note, isForAll }: RestorePlan, { token }: RestoredPoint): void {
+  if (!isWritten || note?.token !== token || (isForAll && note.isUnconfirmed === true)) return;
   throw new AdminError(
     `this member was restored to the same point at ${note.restoredAt}, and has been written to since. Nothing was changed. To drop those writes, pass a new --token, the same on all machines`,
   );

@@ -23,8 +23,10 @@ interface RestoreOptions extends RestoreMachine {
   readonly reporter: Reporter;
   readonly storeLog: StoreLog;
   readonly signal: AbortSignal;
+  /** Whether the unit is left as it is, instead of being enabled. */
+  readonly isTemporary: boolean;
   /** Called if the other members must be restored too, once they can fetch the data from this one. */
-  onWaitingForQuorum(): void;
+  onWaitingForQuorum(): Promise<void>;
   /** Called once for each member that runs with different data during the wait. */
   onForeignMember(name: string): void;
 }
@@ -191,18 +193,29 @@ class Restore {
 
   async #finish(plan: RestorePlan, restored: RestoredPoint): Promise<RestoreOutcome> {
     const { members, others } = plan;
-    const { data, member, service, signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
+    const { data, member, service, signal, waitMs, isTemporary, reporter, onWaitingForQuorum, onForeignMember } =
+      this.#options;
     const isChanged = this.#putBack !== undefined || this.#newSettings !== undefined || plan.needsStart;
     if (service === undefined) {
       await data.removeUnfinished();
       await data.confirm();
       return { kind: "stopped", restored, isChanged };
     }
+    if (!isTemporary) {
+      await service
+        .enable()
+        .catch(({ message }: Error) =>
+          reporter.warn(`Warning: ${service.name} may not start after a reboot: ${message}`),
+        );
+    }
+    let failure: unknown;
     if (others.length > 0) {
       await member.untilListening({ service, signal, limitMs: waitMs });
-      onWaitingForQuorum();
+      // The cause may be that this member has failed, which is handled first.
+      failure = await onWaitingForQuorum().catch((error: unknown) => error);
     }
-    const outcome = await member.untilHealthy({ members, restored, service, signal, limitMs: waitMs, onForeignMember });
+    const limitMs = failure === undefined ? waitMs : 0;
+    const outcome = await member.untilHealthy({ members, restored, service, signal, limitMs, onForeignMember });
     if (outcome === "failed") {
       await service.stop();
       await this.#putBack?.();
@@ -219,6 +232,7 @@ class Restore {
         `the data is restored in ${plan.dataDir}, but the member that responds runs with other data; check that ${service.name} reads ${plan.memberFile}, and that the endpoint is this member's`,
       );
     }
+    if (failure !== undefined) throw failure;
     if (outcome !== "healthy") {
       return { kind: "unhealthy", serviceName: service.name, isInterrupted: outcome === "interrupted" };
     }

@@ -3,10 +3,12 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { BackupTarget } from "../../admin/backup/find-sources.ts";
+import { backupVariable, savedSettings } from "../../admin/backup/settings.ts";
 import { chooseLocalTls, type LocalTlsSettings } from "../../admin/certs/admin-access.ts";
 import { caFileName } from "../../admin/certs/ca-file.ts";
 import { MachineConfig } from "../../admin/settings/machine-config.ts";
-import type { CliInvocation } from "../../platform/cli/index.ts";
+import { formatGoDuration } from "../../platform/base/index.ts";
+import type { CliInvocation, FlagValues } from "../../platform/cli/index.ts";
 import { checkSettings } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { type CommandConfig, loadCommandConfig } from "./connection.ts";
@@ -38,6 +40,8 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
   const ownUrls = hasEndpoints ? [] : (await readOwnMember(invocation, warn)).clientUrls;
   if (ownUrls.length > 0) flags.set("endpoints", ownUrls.join());
   const { output, clientOptions, options } = await loadCommandConfig(invocation);
+  const given = savedSettings.filter((name) => flags.isGiven(name));
+  const backups = Object.fromEntries(given.map((name) => [backupVariable(name), formatFlag(flags, name)]));
   const findTarget = async (): Promise<BackupTarget> => {
     const member = await readOwnMember(invocation);
     const isOwnMember = !hasEndpoints && member.clientUrls.length > 0;
@@ -53,12 +57,20 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
     return {
       connect: { clientOptions: { ...clientOptions, ...own }, options },
       isOwnMember,
+      memberName: member.clientUrls.length > 0 ? member.name : undefined,
       settings: member.portable,
+      backups,
       dataDir: dataDir || undefined,
       sharedCaFile: trustedCaFile === "" ? undefined : join(dirname(trustedCaFile), caFileName),
     };
   };
   return { output, findTarget };
+}
+
+function formatFlag(flags: FlagValues, name: string): string {
+  const { kind } = flags.find(name)!;
+  if (kind === "duration") return formatGoDuration(flags.durationMs(name));
+  return kind === "string" ? flags.text(name) : String(flags.number(name));
 }
 
 /** Reads the member's settings file. If that is missing, invalid or unreadable, it uses the ETCD_* variables. */

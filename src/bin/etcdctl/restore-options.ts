@@ -7,10 +7,18 @@ import { formatZonedTime, parseTime, type ZonedTime } from "./parse-time.ts";
 import { promptYesNo } from "./prompt.ts";
 
 export function readBackupLookup({ flags, io }: CliInvocation): BackupLookup {
+  // Undo has none of these flags.
+  const read = (name: string): string => (flags.find(name) === undefined ? "" : flags.text(name));
+  const given = {
+    ETCD_BACKUP_COPY_TO: read("from"),
+    ETCD_BACKUP_COPY_CREDENTIALS: read("credentials"),
+    ETCD_BACKUP_COPY_REGION: read("region"),
+  };
   return {
     memberFile: flags.text("file"),
     directory: flags.isGiven("directory") ? flags.text("directory") : undefined,
-    env: io.env,
+    env: { ...io.env, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== "")) },
+    isRemote: read("from") !== "",
     identityFile: flags.text("identity") || undefined,
     isLocal: flags.bool("local"),
     onWarning: (text) => io.stderr.write(`Warning: ${text}\n`),

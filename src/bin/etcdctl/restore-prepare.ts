@@ -1,5 +1,5 @@
 import { locateCa } from "../../admin/certs/paths.ts";
-import { fetchClusterFile, initArguments, installCa } from "../../admin/restore/prepare-machine.ts";
+import { acceptPrefix, fetchClusterFile, initArguments, installCa } from "../../admin/restore/prepare-machine.ts";
 import { shellQuote } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
@@ -17,6 +17,7 @@ export async function prepareMachine(invocation: CliInvocation): Promise<void> {
   const { info, warn } = reporter;
   const found = await fetchClusterFile(readBackupLookup(invocation));
   info(`Read ${found.name} from ${found.place}.`);
+  if (!isDryRun) await acceptPrefix(readBackupLookup(invocation));
   const paths = readCertPaths(flags);
   const place = await locateCa(paths);
   const caDirectory = place.directory;

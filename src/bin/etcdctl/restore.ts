@@ -1,228 +1,26 @@
-import type { ChosenPoint } from "../../admin/backup/recorded.ts";
-import { formatTime } from "../../admin/backup/revision-at-time.ts";
-import { readMemberSettings } from "../../admin/certs/host-settings.ts";
-import { verifyHost } from "../../admin/doctor/verify-host.ts";
-import { describeMembersSource, findKnownMembers } from "../../admin/observe/known-members.ts";
-import { type AuthEffect, rejectDisabling } from "../../admin/restore/auth-effect.ts";
-import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
-import { observeRestore, resolveRestoreSource } from "../../admin/restore/observe-restore.ts";
-import { checkStoppable, planRestore, type RestorePlan } from "../../admin/restore/plan-restore.ts";
-import { executeRestore, type RestoreOutcome } from "../../admin/restore/restore.ts";
-import { isConfigured, parseMembers, selectMembers } from "../../admin/restore/restored-members.ts";
-import type { ClientOptions } from "../../client/light/index.ts";
-import { assert, escapeControls } from "../../platform/base/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  interruption,
-  openOutcome,
-} from "../../platform/cli/index.ts";
-import type { Settings } from "../../platform/config/index.ts";
-import { useAdminIdentity } from "./admin-identity.ts";
-import { clientOptions, prepare } from "./connection.ts";
-import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
+import { checkRestorable } from "../../admin/restore/restore-others.ts";
+import { badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
+import { prepare } from "./connection.ts";
+import { restoreMember } from "./restore-member.ts";
 
-const oneSourceText = "exactly one of --latest, --revision, --at, --like or a file is required";
-
-const oldQuorumText =
-  "the old cluster acknowledges writes while a majority of it runs, and they are dropped: stop the clients or all members first";
-
-/** Restores this machine's member, as its settings describe it. */
 export async function restore(invocation: CliInvocation): Promise<void> {
   const { flags, io } = invocation;
   prepare(invocation);
+  if (flags.bool("list")) return (await import("./restore-list.ts")).listRestorePoints(invocation);
   if (flags.bool("prepare")) return (await import("./restore-prepare.ts")).prepareMachine(invocation);
-  const { reporter, isDryRun, finish } = openOutcome(invocation);
-  const { facts, machine } = await observe(invocation, isDryRun);
-  const plan = planRestore(facts, {
-    token: flags.text("token"),
-    raiseTo: flags.isGiven("raise-to") ? flags.number("raise-to") : undefined,
-    mayDisableAuth: flags.bool("disable-auth"),
-  });
-  for (const line of describePlan(plan, { isListed: flags.text("initial-cluster") !== "" })) reporter.info(line);
-  const wouldChange = !plan.isRepeat || plan.needsStart;
-  if (wouldChange && plan.hasOldQuorum) reporter.info(`clients   ${oldQuorumText}`);
-  if (!plan.isRepeat && !plan.mayDisableAuth) rejectDisabling(plan.authEffect);
-  if (isDryRun) {
-    if (!wouldChange) reporter.info("This member is already restored to this point, so its data would be kept.");
-    reporter.info("Nothing was changed: this was a dry run.");
-    return finish(wouldChange, { revision: (plan.chosen ?? plan.model?.restored)?.revision });
+  if (flags.text("from") !== "") return (await import("./restore-from.ts")).restoreFrom(invocation);
+  const unused = ["name", "address", "data-dir"].find((name) => flags.isGiven(name));
+  if (unused !== undefined) throw badArguments(`--${unused} is valid only with --from`);
+  if (flags.text("like") !== "" && flags.text("ssh-command") !== "") {
+    throw badArguments("--like restores only this member, and accepts no --ssh-command");
   }
-  checkStoppable(plan);
-  await confirm(invocation, "Restore this member?");
-  const command = `etcdctl restore --like ${plan.model?.label ?? plan.settings.name}`;
-  // With --like, at least one of the others is restored already, and this machine does not know about the rest.
-  const remaining = plan.model === undefined ? plan.others.join(" and ") : "each member that is not restored yet";
-  const options = {
-    ...machine,
-    waitMs: flags.durationMs("wait"),
-    clock: io,
-    reporter,
-    storeLog: io.stderr,
-    signal: interruption(io),
-    onWaitingForQuorum: () => reporter.info(`Waiting for a majority. On ${remaining}: ${command}`),
-    onForeignMember: (name: string) =>
-      reporter.info(`${name} runs with different data: restore it too, with the command above`),
-  };
-  const outcome = await executeRestore(plan, options).catch(async (error: unknown) => {
-    if (!(error instanceof StoreDeniedError)) throw error;
-    reporter.warn(`Warning: ${error.message}. Using this machine's backups; a snapshot file can be given too.`);
-    return executeRestore({ ...plan, chosen: await readPoint(invocation) }, options);
-  });
-  if (outcome.kind === "healthy") await verifyHost(flags.text("file"));
-  reporter.info(describeOutcome(outcome, { plan, memberFile: flags.text("file") }));
-  assert("restored" in outcome, "an incomplete restore is an error");
-  const { revision, raisedTo, keys } = outcome.restored;
-  finish(outcome.isChanged, { revision, raisedTo, keys, isHealthy: outcome.kind === "healthy" });
-}
-
-async function observe(invocation: CliInvocation, isDryRun: boolean): ReturnType<typeof observeRestore> {
-  const { args, flags } = invocation;
-  const [memberFile, like, listed] = [flags.text("file"), flags.text("like"), flags.text("initial-cluster")];
-  const settings = await readMemberSettings(memberFile);
-  const known = await findKnownMembers(settings);
-  const model = like === "" ? undefined : await findModel(like, { settings, known });
-  if (model !== undefined) applyLike(invocation, model);
-  const members = listed === "" ? (model?.members ?? selectMembers(settings, known)) : parseMembers(listed);
-  const isCopied = model !== undefined && listed === "" && args.length === 0;
-  return observeRestore({
-    isDryRun,
-    memberFile,
-    settings,
-    members,
-    known,
-    model,
-    chosen: isCopied ? undefined : await readPoint(invocation),
-    serviceName: flags.text("service") || undefined,
-    clientOptions: await memberClientOptions(invocation, settings),
-  });
-}
-
-/** Sets the flags that the member in `--like` was restored with. */
-function applyLike({ args, flags }: CliInvocation, { restored }: Model): void {
-  if (flags.bool("latest") || flags.isGiven("at")) throw badArguments(oneSourceText);
-  const { revision, raisedTo = 0, name: token } = restored;
-  if (args.length === 0) flags.set("revision", String(revision));
-  flags.set("raise-to", String(raisedTo));
-  if (token !== "") flags.set("token", token);
-}
-
-function readPoint(invocation: CliInvocation): Promise<ChosenPoint> {
-  const { args, flags } = invocation;
-  const [path, ...others] = args;
-  if (others.length > 0) throw badArguments("restore command accepts one file");
-  const target = readRestoreTarget(invocation);
-  if ([path !== undefined, flags.bool("latest"), target !== undefined].filter(Boolean).length !== 1) {
-    throw badArguments(oneSourceText);
+  const { isDryRun, finish } = openOutcome(invocation);
+  if (flags.text("as") !== "") {
+    const machine = { memberFile: flags.text("file"), serviceName: flags.text("service") || undefined, env: io.env };
+    await checkRestorable(flags.text("as"), machine);
+    // The member of --like is not restored yet.
+    if (isDryRun) return finish(true);
   }
-  if (target?.kind === "time") openOutcome(invocation).reporter.info(`time      ${describeTime(target)}`);
-  if (path !== undefined) return resolveRestoreSource({ kind: "file", path });
-  return resolveRestoreSource({
-    kind: "backups",
-    lookup: readBackupLookup(invocation),
-    target: target ?? { kind: "latest" },
-  });
-}
-
-async function memberClientOptions(invocation: CliInvocation, settings: Settings): Promise<ClientOptions> {
-  const { flags } = invocation;
-  const urls = [...settings.advertiseClientUrls, ...settings.listenClientUrls];
-  await useAdminIdentity(invocation, {});
-  return clientOptions(invocation, flags.isGiven("endpoints") ? flags.list("endpoints") : [urls[0]!.href]);
-}
-
-function describePlan(plan: RestorePlan, { isListed }: { readonly isListed: boolean }): string[] {
-  const { chosen, dataDir, known, members, model, others, serviceName, settings } = plan;
-  const listSource = isListed ? "--initial-cluster" : (model?.label ?? describeMembersSource(known.source));
-  const advice = model === undefined ? `: restore them too, with --like ${settings.name}` : "";
-  return [
-    ...(chosen === undefined ? describeCopy(plan, model!) : describePoint(plan, chosen)),
-    `member    ${settings.name}${others.length === 0 ? ", alone" : ` of a new cluster with ${others.join(", ")}${advice}`}`,
-    ...(isConfigured(settings, members)
-      ? []
-      : [`settings  list other members than ${listSource}, which takes precedence; they are updated`]),
-    `data      ${dataDir}; the current data is kept there as member.before-<time>`,
-    `service   ${serviceName === undefined ? "not managed by systemd: stop etcd first, and start it afterwards" : `${serviceName} is stopped while the data is replaced, then started`}`,
-    ...plan.serviceNotes.map((note) => `warning   ${note}`),
-  ];
-}
-
-function describeCopy(plan: RestorePlan, { label, peerUrl, restored }: Model): string[] {
-  return [
-    `backup    the data of ${label}, from ${peerUrl}`,
-    `restores  revision ${restored.revision}, as on ${label}`,
-    ...(plan.note?.token === restored.token ? [] : describeDropped(plan, restored)),
-    `keeps     users, roles and the state of authentication as on ${label}`,
-  ];
-}
-
-function describePoint(plan: RestorePlan, chosen: ChosenPoint): string[] {
-  const { atMs, backup, point, revision } = chosen;
-  const recorded = revision - backup.revision;
-  return [
-    `backup    ${point.snapshot}`,
-    `restores  revision ${revision}${atMs === undefined ? "" : ` of ${formatTime(atMs)}`}${recorded === 0 ? "" : `: the backup, and ${recorded} revisions recorded after it`}`,
-    ...describeDropped(plan, chosen),
-    `keeps     users, roles and alarms as they were at the backup, ${formatTime(backup.takenAtMs)}`,
-    ...(plan.authEffect === undefined ? [] : describeAuth(plan.authEffect)),
-  ];
-}
-
-function describeAuth({ before, after, changes }: AuthEffect): string[] {
-  const isKnown = before === "on" || before === "off";
-  const state = after === "on" ? "on" : "OFF: every client that can connect may read and change all keys";
-  const lists = [
-    [changes.returningUsers, "come back, with their passwords and permissions"],
-    [changes.returningPasswords, "get their former passwords"],
-    [changes.revertedUsers, "get their former roles and permissions"],
-    [changes.lostUsers, "are deleted"],
-  ] as const;
-  return [
-    ...(before === after ? [] : [`auth      ${isKnown ? "is turned" : "will be"} ${state}`]),
-    ...lists
-      .filter(([names]) => names.length > 0)
-      .map(([names, effect]) => `users     ${effect}: ${names.map((name) => escapeControls(name)).join(", ")}`),
-  ];
-}
-
-function describeDropped(plan: RestorePlan, chosen: { revision: number }): string[] {
-  const { currentRevision, isRepeat, isWritten, note } = plan;
-  if (isRepeat) return [];
-  if (isWritten && note?.revision === chosen.revision) {
-    return [`drops     what was written since the restore of ${note.restoredAt}`];
-  }
-  if (currentRevision === undefined || currentRevision <= chosen.revision) return [];
-  return [`drops     what was written later, up to revision ${currentRevision}`];
-}
-
-/** @throws {CliError} if the restore is incomplete */
-function describeOutcome(
-  outcome: RestoreOutcome,
-  { plan, memberFile }: { readonly plan: RestorePlan; readonly memberFile: string },
-): string {
-  switch (outcome.kind) {
-    case "aborted":
-      throw new CliError(exitCodes.interrupted, "interrupted: the member's data is unchanged");
-    case "unhealthy": {
-      const quorum =
-        plan.others.length === 0
-          ? ""
-          : `: it needs a majority of ${[plan.settings.name, ...plan.others].sort().join(", ")}`;
-      throw new CliError(
-        outcome.isInterrupted ? exitCodes.interrupted : exitCodes.error,
-        `the data is restored and ${outcome.serviceName} is running, but not healthy yet${quorum}. Run the same command to keep waiting`,
-      );
-    }
-    case "stopped": {
-      const { keys, revision } = outcome.restored;
-      return `Restored ${keys} keys of revision ${revision}. Start the member: etcd --config-file ${memberFile}`;
-    }
-    case "healthy": {
-      const { keys, revision, raisedTo } = outcome.restored;
-      const next = raisedTo === undefined ? "" : `; the next revision is ${raisedTo + 1}`;
-      return `Restored and healthy: ${keys} keys of revision ${revision}${next}`;
-    }
-  }
+  const { isChanged, fields } = await restoreMember(invocation);
+  finish(isChanged, fields);
 }

@@ -20,6 +20,8 @@ export type ConditionReport = { readonly conditions: readonly Finding[] } & (
       readonly members: readonly NamedMember[];
       /** Absent up to release 1.4. */
       readonly setup?: MemberSetup;
+      /** When the newest verified backup on its machine was taken, if that is known. */
+      readonly backupAtMs?: number | undefined;
     }
 );
 

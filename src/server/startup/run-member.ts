@@ -27,6 +27,7 @@ import { FullClusterError } from "../join/index.ts";
 import { watchLimitsFile } from "../limits-file/index.ts";
 import { describeStart, findOtherMember, openMemberTls, startServer } from "../process/index.ts";
 import { checkDataDir } from "./check-data-dir.ts";
+import { openLastBackup } from "./conditions/last-backup.ts";
 import { readMachineFacts } from "./conditions/machine-facts.ts";
 import { MemberConditions } from "./conditions/member-conditions.ts";
 import { describeSetup, listMemberMismatches } from "./conditions/member-mismatches.ts";
@@ -218,7 +219,8 @@ async function serveClients(parts: MemberParts): Promise<void> {
   const { settings, environment, clock, log, logger, notify, lifecycle, metrics, audit, limits } = parts;
   const { disks, profiler, traces, certs, tls, listeners, moved, probes, running } = parts;
   const { member } = running;
-  const readMachine = () => readMachineFacts(disks);
+  const readLastBackup = openLastBackup(environment.env, clock);
+  const readMachine = async () => ({ ...(await readMachineFacts(disks)), backupAtMs: await readLastBackup() });
   const conditions = new MemberConditions({
     name: settings.name,
     member,

@@ -16,18 +16,20 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { accessKey, secretKey } from "./s3-server.ts";
 
 export const stem = "etcd-2020-01-01T000000Z-r1";
-const changeFile = `${stem}.0000000000000002.changes`;
 const valueBytes = 10_000;
 
 interface SiteOptions {
   readonly to: string;
   readonly isEncrypted: boolean;
+  readonly memberName?: string;
+  /** That of the site's first backup. */
+  readonly firstStem?: string;
   readonly credentials?: { readonly accessKey: string; readonly secretKey: string };
 }
 
 export async function createBucketSite(
   t: TestContext,
-  { to, isEncrypted, credentials = { accessKey, secretKey } }: SiteOptions,
+  { to, isEncrypted, memberName, firstStem = stem, credentials = { accessKey, secretKey } }: SiteOptions,
 ) {
   const root = await temporaryDirectory(t);
   const [directory, credentialsFile, identityFile, sharedCaFile] = [
@@ -36,6 +38,7 @@ export async function createBucketSite(
     join(root, "key"),
     join(root, "ca"),
   ];
+  const changeFile = `${firstStem}.0000000000000002.changes`;
   const [path, identity] = [join(directory, changeFile), await generateIdentity()];
   await writeFile(identityFile, identity);
   await writeFile(
@@ -44,7 +47,7 @@ export async function createBucketSite(
     { mode: 0o600 },
   );
   await mkdir(directory);
-  await writeFile(join(directory, `${stem}.db`), "snapshot");
+  await writeFile(join(directory, `${firstStem}.db`), "snapshot");
   await (await ChangeWriter.create(path, { kind: "begin", clusterId: 1n, after: 1 })).close();
   const recipients = isEncrypted ? [await identityToRecipient(identity)] : [];
   const copies = { to, credentialsFile, recipients, region: "us-east-1", isVirtualHost: false, caFile: "" };
@@ -69,9 +72,9 @@ export async function createBucketSite(
     path,
     sharedCaFile,
     warnings,
-    copy: () => running.copy({ sharedCaFile }),
+    copy: () => running.copy({ sharedCaFile, memberName }),
     /** As another process would. */
-    copyAnew: () => createCopier().copy({ sharedCaFile }),
+    copyAnew: () => createCopier().copy({ sharedCaFile, memberName }),
     /** A second later; without a revision, nothing was written. @returns the time */
     async record(modRevision?: number): Promise<number> {
       atMs += 1_000;

@@ -74,7 +74,9 @@ test("a backup is copied to a bucket, and fetched on a machine without backups",
   assert.equal(exit, 0, stderr);
   assert.match(stdout, /restored and compared, copied to http/);
   const [name] = (await place.names()) as [string];
-  assert.deepEqual([...s3.objects.keys()], [`cluster 1/${name}`]);
+  const [claim, ...copies] = s3.objects.keys();
+  assert.match(claim!, /^cluster 1\/writer\.\.\w+\./);
+  assert.deepEqual(copies, [`cluster 1/${name}`]);
   const settings = {
     to: env.ETCD_BACKUP_COPY_TO,
     credentialsFile: env.ETCD_BACKUP_COPY_CREDENTIALS,
@@ -154,7 +156,10 @@ test("a command can store the copies", async (t) => {
   const { server } = await startOn(t, "appliance", join(directory, "member"));
   const path = await place.backUp(server.endpoint, ["--copy-to", program]);
   const [name] = (await place.names()) as [string];
-  assert.deepEqual(await readdir(kept), [name]);
+  assert.deepEqual(
+    (await readdir(kept)).filter((copy) => !copy.startsWith("writer.")),
+    [name],
+  );
   const bytes = await readFile(path);
   await rm(path);
   const settings = { to: program, region: "", isVirtualHost: false, caFile: "", credentialsFile: "" };
@@ -182,6 +187,7 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
   // A lost machine with a wrong clock has left a backup of an earlier lineage.
   const { program, kept } = await createCopyCommand(t);
   await writeFile(join(kept, "etcd-2999-01-01T000000Z-r500.db"), "");
+  await place.acceptPrefix();
   assert.match(await place.backUp(server.endpoint, ["--copy-to", program]), /etcd-2999-01-01T000001Z-r1.db$/);
   assert.deepEqual(await report(), ["backup-recent", 1]);
   const refused = await place.run(server.endpoint, ["--copy-to", "bucket"]);
@@ -225,7 +231,9 @@ test("the backup of an empty cluster on a new machine does not become the latest
     return findPoint({ ...lookup, env: { ETCD_BACKUP_COPY_TO: program }, onFetched() {}, onWarning() {} }, target);
   };
   await writeFile(join(kept, "etcd-2020-01-01T000000Z-r500.db"), "");
-  await (await BackupPlace.make(t)).backUp(server.endpoint, ["--copy-to", program]);
+  const place = await BackupPlace.make(t);
+  assert.match((await place.run(server.endpoint, ["--copy-to", program])).stderr, /may be of another cluster/);
+  await (await (await BackupPlace.make(t)).acceptPrefix()).backUp(server.endpoint, ["--copy-to", program]);
   assert.equal((await readdir(kept)).filter((name) => name.endsWith(".diverged")).length, 1);
   await assert.rejects(find({ kind: "latest" }), /different histories.*\n.*--revision 1\n.*--revision 500$/);
   assert.equal((await find({ kind: "revision", revision: 500 })).backup.revision, 500);

@@ -36,7 +36,7 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
 
   const plain = await createCopyCommand(t);
   await (await BackupPlace.make(t)).backUp(server.endpoint, ["--copy-to", plain.program], ca);
-  assert.match((await readdir(plain.kept)).join(), /^etcd-[\w-]+\.db$/, "an unencrypted copy has no CA");
+  assert.match((await readdir(plain.kept)).join(), /^etcd-[\w-]+\.db,writer[\w.-]+$/, "an unencrypted copy has no CA");
 
   // Several chunks of age.
   await put("secret 1".repeat(30_000));
@@ -48,7 +48,8 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   const flags = ["--copy-to", program, "--encrypt-to", `${first.recipient},${second.recipient}`];
   await place.backUp(server.endpoint, flags, ca);
   const local = await place.names();
-  const copies = await readdir(kept);
+  const listCopies = async () => (await readdir(kept)).filter((name) => !name.startsWith("writer."));
+  const copies = await listCopies();
   const clusterFile = copies.find((name) => name.endsWith(".cluster.age"))!;
   assert.equal(local.length, 3);
   const piece = copies.find((name) => name.endsWith(".r3.changes.age"))!;
@@ -62,7 +63,7 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
 
   const clear = await place.run(server.endpoint, ["--copy-to", program]);
   assert.match(clear.stderr, /not copied: .* has encrypted backups; set ETCD_BACKUP_ENCRYPT_TO/);
-  assert.equal((await readdir(kept)).length, copies.length);
+  assert.equal((await listCopies()).length, copies.length);
 
   const find = (identityFile?: string, revision = 3) => {
     const env = { ETCD_BACKUP_COPY_TO: program };
@@ -76,7 +77,7 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   const backup = local.find((name) => name.endsWith("-r2.db"))!;
   await truncate(join(kept, `${backup}.age`), 200_000);
   await assert.rejects(find(first.path, 2), /cannot decrypt .*-r2.db.age/);
-  assert.deepEqual(await place.names(), []);
+  assert.deepEqual(await readdir(join(place.path, (await place.names()).join())), []);
   assert.equal((await find(first.path)).revision, 3);
 });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
@@ -63,6 +63,13 @@ export class BackupPlace {
     const text = await readFile(this.metricsFile, "utf8");
     const found = text.matchAll(/^etcd_backup_(\w+)\{directory="[^"]+"\} (\S+)$/gm);
     return Object.fromEntries([...found].map(([, name, value]) => [name!, Number(value)]));
+  }
+
+  /** Consents to copies in a place that has other backups. */
+  async acceptPrefix(): Promise<this> {
+    await mkdir(this.path, { recursive: true });
+    await writeFile(join(this.path, "ACCEPT-PREFIX"), "");
+    return this;
   }
 
   /** An old backup, whose contents do not matter. @returns its name */

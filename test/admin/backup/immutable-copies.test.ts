@@ -113,5 +113,6 @@ test("copies and restores work in a bucket that is too large to list as a whole"
   const { s3, site } = await start(t, true);
   for (let day = 0; day < 1_100; day++)
     s3.objects.set(`${createBackupEntry(new Date(day * 86_400_000), 1).name}.age`, Buffer.of());
+  await writeFile(join(site.directory, "ACCEPT-PREFIX"), "");
   await checkIncrementalCopies(site);
 });

@@ -77,7 +77,7 @@ test("three new machines, the bucket and the key are enough", async (t) => {
   await first.begun(2);
   await client(old.endpoints[1]!, "put", "b", "recorded");
   await first.until(3);
-  await eventually("the recorder has copied", async () => s3.objects.size >= 2, hangTimeout);
+  await eventually("the recorder has copied", async () => s3.objects.size >= 3, hangTimeout);
   await first.stop();
   await old.run(
     ...["backup", "--member-file", old.at("m1", "etcd.conf"), "--directory", old.at("m1", "backups")],

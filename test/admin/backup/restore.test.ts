@@ -4,9 +4,12 @@ import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { shellQuote } from "../../../src/platform/base/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ServiceHost } from "../../support/hosts/service-host.ts";
+import { ownCommand } from "../../support/own-command.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startRecording } from "./recording.ts";
 import { startMachines } from "./start-machines.ts";
 
@@ -64,6 +67,50 @@ test("three members that run the same command are one cluster", async (t) => {
     assert.deepEqual(await machine.content(), { keys, revision: 1_000_000_000 });
   }
 });
+
+for (const names of [
+  ["m1", "m2", "m3"],
+  ["m1", "m2", "m3", "m4", "m5"],
+]) {
+  test(`one command checks and then restores ${names.length} members, and enables their units`, async (t) => {
+    const { machines, place, services } = await startMachines(t, ...names);
+    const [m1, m2, m3] = machines as [ServiceHost, ServiceHost, ServiceHost];
+    const ssh = join(await temporaryDirectory(t), "ssh");
+    const program = ownCommand("etcdctl").map(shellQuote).join(" ");
+    const remote = `${program} $* --file ${m1.at("..")}/$name/etcd.conf --service $name`;
+    const broken = `case "$name $*" in "$BROKEN"*--yes*) exit 255 ;; esac`;
+    await writeFile(ssh, `name=$1; shift 2\n${broken}\nexec sh -c "${remote}"\n`);
+    const restore = (brokenAt = "none") =>
+      m1
+        .restoring("--directory", place.path, "--latest", "--ssh-command", `BROKEN=${brokenAt} sh ${ssh} {name}`)
+        .end(300_000);
+    const calls: string[] = [];
+    services.hook = (verb, unit) => void (/stop|enable/.test(verb) && calls.push(`${verb} ${unit}`));
+    await m1.put("a", "1");
+    const { keys } = await m1.content();
+    await place.backUp(m1.client);
+    await m1.put("a", "2");
+
+    const settings = await readFile(m3.settingsFile, "utf8");
+    for (const [wrong, error] of [
+      [await readFile(m2.settingsFile, "utf8"), /on m3 .*describes m2=.*; expected m3=/],
+      [`${settings}ETCD_LIMITS_FILE=/nonexistent\n`, /on m3 .*could not start/],
+    ] as const) {
+      await writeFile(m3.settingsFile, wrong);
+      assert.match((await restore()).stderr, error);
+      assert.deepEqual(calls, []);
+    }
+    await writeFile(m3.settingsFile, settings);
+    assert.match((await restore("m3")).stderr, /connection has failed.*\nm1 is restored. To finish, .* on m3/);
+    const { exit, stdout, stderr } = await restore();
+    assert.equal(exit, 0, stdout + stderr);
+    for (const machine of machines) {
+      assert.deepEqual(await machine.content(), { keys, revision: 1_000_000_000 });
+      assert.ok(calls.includes(`enable ${machine.name}`));
+      assert.equal(calls.filter((call) => call === `stop ${machine.name}`).length, 1);
+    }
+  });
+}
 
 test("the plan says that acknowledged writes are dropped, as long as the old majority runs", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");

@@ -76,11 +76,12 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
     assert.equal(none.exit, 1);
     const file = join(directory, "snapshot.db");
     await writeFile(file, "");
-    assert.deepEqual(faults(await diagnose(cluster.endpoints, [`--backup=${directory}`])), []);
+    const unverified = `warning backups: the newest, ${file}, is not verified: etcdctl backup did not make it, so it has had no test restore`;
+    assert.deepEqual(faults(await diagnose(cluster.endpoints, [`--backup=${directory}`])), [unverified]);
     const twoDaysAgo = new Date(Date.now() - 48 * hourMs);
     await utimes(file, twoDaysAgo, twoDaysAgo);
     const old = await diagnose(cluster.endpoints, [`--backup=${directory}`]);
-    assert.deepEqual(faults(old), [`warning backups: the newest, ${file}, is 48 hours old`]);
+    assert.deepEqual(faults(old), [`warning backups: the newest, ${file}, is 48 hours old`, unverified]);
     assert.equal(old.exit, 0);
   });
 });

@@ -1,6 +1,6 @@
 // The real files of a simulated machine.
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 
 interface File {
   /** Undefined for a directory. */
@@ -40,9 +40,4 @@ export function restoreFiles(directory: string, files: Files): void {
 export function listChanged(before: Files, after: Files): string[] {
   const paths = [...new Set([...before.keys(), ...after.keys()])];
   return paths.filter((path) => before.get(path)?.text !== after.get(path)?.text).sort();
-}
-
-export function copyFile(from: string, to: string): void {
-  mkdirSync(dirname(to), { recursive: true });
-  writeFileSync(to, readFileSync(from), { mode: statSync(from).mode });
 }

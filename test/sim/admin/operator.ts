@@ -106,10 +106,11 @@ export class Operator {
     const breaks = (when: string) => this.observers.some((one) => one.breaksConnection?.(`${when}: ${text}`));
     const broken = { exitCode: 255, stdout: "", stderr: "Connection closed" };
     if (!this.obeys || host === undefined || breaks("before")) return broken;
+    const unit = args[0] === "restore" ? ["--service", "simulated"] : [];
     let outcome: Outcome = { exit: 0, lines: [] };
     if (program === "systemctl") await this.#restart(host);
     else if (input !== undefined) outcome = await this.#useText(input, host, args.slice(3));
-    else if (program === "etcdctl") outcome = await this.#begin(host, args, { printed() {}, later() {} });
+    else if (program === "etcdctl") outcome = await this.#begin(host, [...args, ...unit], { printed() {}, later() {} });
     if (outcome.exit === "killed" || breaks("after")) return broken;
     const said = outcome.lines.join("\n");
     return { exitCode: outcome.exit, stdout: outcome.lines.at(-1) ?? "", stderr: said };

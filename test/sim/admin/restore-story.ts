@@ -1,10 +1,11 @@
-// `etcdctl restore` on each machine in turn, beside an application that goes on writing.
+// `etcdctl restore` on each machine in turn or through SSH, beside an application that goes on writing.
 import { readdirSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { between, chance, pick, pickSome } from "../world/dice.ts";
 import { Application } from "./application.ts";
 import { awaitHealthy } from "./cluster.ts";
 import type { Outcome } from "./command.ts";
+import { sshFlags } from "./operator.ts";
 import type { Story } from "./story.ts";
 
 const sizes = [3, 100, 1_001];
@@ -54,13 +55,18 @@ export async function restore(story: Story): Promise<void> {
   const says = (pattern: RegExp) => (outcome: Outcome) => pattern.test(outcome.lines.at(-1)!);
   // A repeat must not drop what the restored cluster has acknowledged since an interruption.
   const isWritten = says(/has been written to since/);
-  await story.complete(first, args, others.length > 0 ? says(/not healthy yet: it needs a majority/) : isWritten);
-  for (const host of others) {
-    // An operator who waits a while between the machines finds the first member without a quorum.
-    await loop.sleep(between(random, [0, 5_000]));
-    await story.complete(host, [...args, "--like", first.name]);
+  if (others.length > 0 && chance(random, 500)) {
+    site.count("restore through SSH");
+    await story.complete(first, [...args, ...sshFlags]);
+  } else {
+    await story.complete(first, args, others.length > 0 ? says(/not healthy yet: it needs a majority/) : isWritten);
+    for (const host of others) {
+      // An operator who waits a while between the machines finds the first member without a quorum.
+      await loop.sleep(between(random, [0, 5_000]));
+      await story.complete(host, [...args, "--like", first.name]);
+    }
+    if (others.length > 0) await story.complete(first, args, isWritten);
   }
-  if (others.length > 0) await story.complete(first, args, isWritten);
   await awaitHealthy(site, hosts);
   isOver = true;
   await writing;

@@ -157,17 +157,19 @@ const memberFileFlag: Flag = {
 export const restore: Command = {
   name: "restore",
   isOwn: true,
-  operands: "--latest | --revision N | --at TIME | --like NAME | --prepare | <filename> [options]",
-  short: "Restores this machine's member from its backups, as its settings describe it",
+  operands: "--latest | --revision N | --at TIME | --like NAME | --from URL | --list | <filename> [options]",
+  short: "Restores a cluster from its backups, or rebuilds it on a new machine",
   long: `Finds the verified backup, applies the changes recorded after it, and restores the result as the member of
 /etc/etcd/etcd.conf. Only then does it stop the service, swap the data and start the service again. The
 previous data is kept in the data directory, and is put back if the service cannot start with the restored
 data. An interrupted restore can be run again.
 
-Restore one machine of a cluster first. Then run the command on the others with --like and the name of that
-member: they get its member list and its data.
+With --ssh-command, it checks the other members' machines first, and then restores them too. Without it, run the
+command on each of them with --like and the name of the first member: they get its member list and its data.
 
-If all machines are lost, start with --prepare on a new one.
+On a new machine, --from restores from a bucket. With --name and --address, it sets up the first member of the rebuilt
+cluster with the former CA and settings, and resumes the backups; operands such as ETCD_LOG_LEVEL=warn change settings.
+Without them, it is a rehearsal: the member listens only on localhost, and nothing is written to the bucket.
 `,
   flags: [
     { name: "latest", kind: "bool", help: "the newest backup, with all changes recorded after it" },
@@ -178,10 +180,37 @@ If all machines are lost, start with --prepare on a new one.
       kind: "string",
       help: "name or peer URL of an already restored member; restores the same members and data",
     },
+    sshCommandFlag,
+    {
+      name: "as",
+      kind: "string",
+      hidden: true,
+      help: "for --ssh-command: the member that this machine must have, as name=URL",
+    },
+    { name: "list", kind: "bool", help: "lists the points that can be restored, on this machine and in the copies" },
+    {
+      name: "from",
+      kind: "string",
+      help: "sets up a new machine from the copies at this place, as in ETCD_BACKUP_COPY_TO",
+    },
+    {
+      name: "credentials",
+      kind: "string",
+      help: "credentials file of the bucket (default: ETCD_BACKUP_COPY_CREDENTIALS)",
+    },
+    { name: "region", kind: "string", help: "region of the bucket (default: ETCD_BACKUP_COPY_REGION)" },
+    { name: "name", kind: "string", help: "with --from: name of the rebuilt member" },
+    { name: "address", kind: "string", help: "with --from: address or host name at which others reach this machine" },
+    {
+      name: "data-dir",
+      kind: "string",
+      initial: "/var/lib/etcd/default",
+      help: "with --from: data directory of the member",
+    },
     {
       name: "prepare",
       kind: "bool",
-      help: "installs the CA from the newest encrypted copy, and prints the commands that rebuild the cluster",
+      help: "installs the CA from the newest encrypted copy, and prints the commands that rebuild the cluster without --from",
     },
     caFlag,
     dryRunFlag,

@@ -313,6 +313,18 @@ const translations: Translations = {
     remedy: `请检查 ETCD_BACKUP_COPY_TO 中的存储桶或命令，然后运行 systemctl start ${p.unit}`,
   }),
   "backup-missing": (p) => ({ text: `${p.path} 处没有快照文件`, remedy: backupRemedy(p.unit) }),
+  "backup-not-enabled": (p) => ({
+    text: "此成员不做备份：若其他机器丢失，它无法恢复集群",
+    remedy: backupRemedy(p.unit),
+  }),
+  "backup-pending": (p) => ({
+    text: "备份在一小时内刚启用，第一份尚未生成",
+    remedy: `如需立即备份，请运行 systemctl start ${p.unit}`,
+  }),
+  "backup-of-cluster": (p) => ({
+    text: `集群最新的已验证备份在 ${p.machine} 上，已有 ${p.ageHours} 小时`,
+    remedy: "在本机有较新的备份之前，请在该机器上开始恢复",
+  }),
   "backup-not-configured": (p) => ({
     text: "本机上未找到备份",
     remedy: `如需每天备份：systemctl enable --now etcd-backup.timer && systemctl start etcd-backup；或指定备份位置：${p.setting}`,

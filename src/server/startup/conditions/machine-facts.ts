@@ -12,6 +12,8 @@ export interface MachineFacts {
   readonly installed: string | null;
   /** How long the main thread has waited for a CPU since its start, or undefined if the kernel does not report it. */
   readonly cpuWaitMs: number | undefined;
+  /** See last-backup.ts. */
+  readonly backupAtMs?: number | undefined;
 }
 
 /** Never rejects. */

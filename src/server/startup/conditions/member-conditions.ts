@@ -98,9 +98,17 @@ export class MemberConditions {
       clientUrls,
       isLearner,
     }));
+    const { backupAtMs } = this.#machine;
     const setup = this.#sources.describeSetup?.();
     const memberId = formatHexId(member.id);
-    return { role: "member", memberId, members, conditions: this.list(), ...(setup && { setup }) };
+    return {
+      role: "member",
+      memberId,
+      members,
+      conditions: this.list(),
+      ...(setup && { setup }),
+      ...(backupAtMs && { backupAtMs }),
+    };
   }
 
   async #poll(): Promise<void> {
