@@ -50,13 +50,14 @@ function faults({ findings }: Diagnosis): string[] {
     .map(({ severity, about, text }) => `${severity} ${about}: ${text}`);
 }
 const noBackup = "note backups: none found on this machine";
+const compacting = ["--auto-compaction-retention=24h"];
 const hourMs = 3_600 * 1_000;
 const daySeconds = 24 * 3_600;
 const appliance = { kind: "appliance" } as const;
 
 test("the doctor finds a healthy cluster, and reports on its backups", async (t) => {
   const directory = await temporaryDirectory(t);
-  await Cluster.with({ members: [appliance, appliance, appliance] }, async (cluster) => {
+  await Cluster.with({ members: [appliance, appliance, appliance], args: compacting }, async (cluster) => {
     const unknown = await diagnose(cluster.endpoints, []);
     assert.deepEqual(faults(unknown), [noBackup]);
     assert.equal(unknown.exit, 0);
@@ -87,7 +88,7 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
 });
 
 test("the doctor finds missing members and a lost quorum", async () => {
-  await Cluster.with({ members: [appliance, appliance, appliance] }, async (cluster) => {
+  await Cluster.with({ members: [appliance, appliance, appliance], args: compacting }, async (cluster) => {
     const { endpoints } = cluster;
     const [first, second, third] = cluster.members;
     const quick = ["--command-timeout=1s"];
