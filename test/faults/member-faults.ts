@@ -1,9 +1,12 @@
 // Rows of the matrix: faults of one member.
-import { rmSync, statfsSync, writeFileSync } from "node:fs";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { applianceVersion } from "../../src/platform/base/index.ts";
+import { issueCertificate, parseSans, type SubjectParts } from "../../src/platform/tls/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { damageBackend, divergeBackend } from "../support/data-faults.ts";
+import type { Host } from "../support/hosts/host.ts";
 import type { Fault, Role } from "./check-fault.ts";
 import type { FaultSite } from "./fault-site.ts";
 
@@ -107,6 +110,17 @@ export function listDifferences(site: FaultSite): Fault[] {
     },
     {
       ...place,
+      name: "has a certificate without clientAuth",
+      inject: () => reissue(m3.host, ["serverAuth"]),
+      findings: ["certificate-rejected m3"],
+      // It notices that it cannot open new connections.
+      optional: /^(peer-urls-dead|EtcdPeerUnreachable) m3/,
+      alerts: ["EtcdCertificateRejected m3"],
+      status: { m3: /WARNING: new connections will reject the certificate in --peer-cert-file/ },
+      remedy: [{ says: /replace the certificate/, run: () => reissue(m3.host, ["serverAuth", "clientAuth"]) }],
+    },
+    {
+      ...place,
       name: "has another setting",
       inject: (role) => m3.run("set ETCD_MAX_TXN_OPS=64").then(() => restartAs(role)),
       findings: ["setting-differs m3"],
@@ -168,4 +182,23 @@ export function listDataFaults(site: FaultSite): Fault[] {
       remedy: [/set ETCD_AUTO_REPAIR=true/, restart],
     },
   ];
+}
+
+/** Replaces the member's certificate by one that differs only in its serial number and its usages. */
+async function reissue(host: Host, usages: readonly ("serverAuth" | "clientAuth")[]): Promise<void> {
+  const { signing } = JSON.parse(readFileSync(host.at("pki/authority.json"), "utf8"));
+  const parseSubject = ({ subject }: X509Certificate) =>
+    subject.split("\n").map((part) => part.split("=")) as unknown as SubjectParts;
+  const old = host.certificate(`${host.name}.crt`)!;
+  const { dns, ip } = parseSans(old);
+  const kept = { subject: parseSubject(old), from: old.validFromDate, to: old.validToDate, publicKey: old.publicKey };
+  const issuer = {
+    subject: parseSubject(new X509Certificate(signing.certificate)),
+    privateKey: createPrivateKey(signing.key),
+  };
+  writeFileSync(
+    host.at("reissued"),
+    String(await issueCertificate({ ...kept, hosts: [...dns, ...ip], usages }, issuer)),
+  );
+  renameSync(host.at("reissued"), host.at("pki", `${host.name}.crt`));
 }
