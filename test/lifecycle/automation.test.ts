@@ -64,8 +64,9 @@ test("commands converge, and report whether they have changed anything", async (
   });
 
   await t.test("a rolling restart reaches the other machines through --ssh-command", async () => {
-    const plan = await m1.ctl("cluster", "restart", "--when-safe", "--ssh-command", "on {name}", "--dry-run");
-    assert.match(plan, /on m2 systemctl restart etcd/);
+    const plan = await m1.ctl("cluster", "restart", "--when-safe", "--ssh-command", "true {name}", "--dry-run");
+    assert.match(plan, /true m2 systemctl restart etcd/);
+    await assertFails(m1, ["cluster", "restart", "--ssh-command", "test {name} != m3 && true", "--yes"], /on m3/);
   });
 
   await t.test("overriding settings are checked together with those of the running member", async () => {
@@ -152,9 +153,9 @@ test("commands converge, and report whether they have changed anything", async (
     const place = ["--out", host.directory, "--client-port", `${host.ports.client}`, "--data-dir", host.at("data")];
     const add = ["cluster", "add-proxy", `p2=${host.address}`, ...place, "--yes"];
     const init = ["init", "--from", host.at("p2.join"), "--yes"];
-    await m1.ctl(...add);
+    await m1.ctl(...add, "--recommended=false");
     await host.ctl(...init, "ETCD_READABLE_JOURNAL=false");
-    await converge(m1, ...add, "--recommended");
+    await converge(m1, ...add);
     await host.ctl(...init);
     assert.deepEqual(readFileSync(host.at("etcd.conf"), "utf8").match(/^ETCD_(ADVERTISE|READABLE|AUTO_COMP).*/gm), [
       `ETCD_ADVERTISE_CLIENT_URLS=http://localhost:${host.ports.client}`,

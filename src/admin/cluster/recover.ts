@@ -71,7 +71,7 @@ export function planRecovery(seen: RecoverObservation, options: RecoverOptions):
   const isKept = ({ has, name }: Survivor) => has !== "lost" && !without.includes(name);
   checkMostUpToDate(survey, isKept);
   const kept = members.filter((member) => member.id !== own.id && isKept(member));
-  const lost = members.filter((member) => !isKept(member));
+  const lost = members.filter((member) => !isKept(member)).sort((a, b) => a.name.localeCompare(b.name));
   const next = { ...listRejoining(kept, own, dataDir), removed: lost.map(({ name }) => name) };
   const shown = lost.map((member) => member.shown).join(", ");
   const otherIds = members.map(({ id }) => id).filter((id) => id !== own.id);
