@@ -3,7 +3,13 @@
 import type { Stats } from "node:fs";
 import { lstat, readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { type ConditionReport, conditionsPath, errorMessage, type Finding } from "../../platform/base/index.ts";
+import {
+  type ConditionReport,
+  conditionsPath,
+  errorMessage,
+  type Finding,
+  formatHexId,
+} from "../../platform/base/index.ts";
 import {
   type Backup,
   describeBackup,
@@ -171,14 +177,17 @@ export async function locateMemberBackups(check: BackupCheck, host: LocalHost | 
 
 /** Reports the newest verified backup that any member knows of on its machine. Those of release 1.4 do not tell. */
 export async function examineClusterBackups(
-  { members = [], now }: Pick<ClusterFacts, "members" | "now">,
+  { members = [], servers, now }: ClusterFacts,
   { clientOptions, options }: ConnectOptions,
 ): Promise<Finding[]> {
-  const query = async ({ name, clientUrls }: (typeof members)[number]) => {
+  const query = async ({ id, name, clientUrls }: (typeof members)[number]) => {
+    const endpoint = servers.find(({ memberId }) => memberId === id)?.endpoint ?? clientUrls[0];
+    if (endpoint === undefined) return [];
     const request = { path: conditionsPath, timeoutMs: options.timeoutMs || 5_000 };
-    const { text } = await fetchPage({ ...clientOptions, endpoints: clientUrls.slice(0, 1) }, request);
+    const { text } = await fetchPage({ ...clientOptions, endpoints: [endpoint] }, request);
     const report = JSON.parse(text) as ConditionReport;
-    return report.role === "member" && report.backupAtMs ? [{ name, atMs: report.backupAtMs }] : [];
+    const isThatMember = report.role === "member" && report.memberId === formatHexId(id);
+    return isThatMember && report.backupAtMs ? [{ name, atMs: report.backupAtMs }] : [];
   };
   const reports = (await Promise.all(members.map((member) => query(member).catch(() => [])))).flat();
   const [newest] = reports

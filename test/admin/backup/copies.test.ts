@@ -15,7 +15,6 @@ import { examineBackups } from "../../../src/admin/doctor/examine-backups.ts";
 import { findPoint } from "../../../src/admin/restore/find-point.ts";
 import { RsaCa } from "../../../src/client/core/testing/certificates.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { startHttpProxy } from "../../support/http-proxy.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -23,6 +22,7 @@ import { listAll } from "./bucket-site.ts";
 import { createCopyCommand } from "./copy-command.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { accessKey, S3Server, secretKey } from "./s3-server.ts";
+import { startMember } from "./start-member.ts";
 
 async function credentialsFile(t: TestContext): Promise<string> {
   const path = join(await temporaryDirectory(t), "credentials");
@@ -63,7 +63,7 @@ test("a restore uses the local backups if the copies cannot be listed", async (t
 test("a backup is copied to a bucket, and fetched on a machine without backups", async (t) => {
   const s3 = await S3Server.start(t, { pageSize: 1 });
   const place = await BackupPlace.make(t);
-  const { server, client } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const { server, client } = await startMember(t);
   await client.fill(new SeededRandom(31), { keys: 100, leases: [] });
   const env = {
     ETCD_BACKUP_COPY_TO: `http://${s3.host}/bucket/cluster 1`,
@@ -150,10 +150,9 @@ test("the bucket may be part of the host name", async (t) => {
 });
 
 test("a command can store the copies", async (t) => {
-  const directory = await temporaryDirectory(t);
   const { program, kept } = await createCopyCommand(t);
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "appliance", join(directory, "member"));
+  const { server } = await startMember(t);
   const path = await place.backUp(server.endpoint, ["--copy-to", program]);
   const [name] = (await place.names()) as [string];
   assert.deepEqual(
@@ -169,7 +168,7 @@ test("a command can store the copies", async (t) => {
 
 test("a backup that cannot be copied is kept, and the command fails", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const { server } = await startMember(t);
   const { exit, stderr } = await place.run(server.endpoint, ["--copy-to", "/nowhere/keep"]);
   assert.equal(exit, 1);
   assert.match(stderr, /-r1.db is saved, but not copied: .*ENOENT/);
@@ -196,7 +195,7 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
 
 test("during an outage of the bucket, retries displace nothing, and each day displaces one", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const { server } = await startMember(t);
   await mkdir(place.path);
   const day = await place.putOld("etcd-2020-01-01T000000Z-r1.db");
   const run = (to = "/nowhere/keep") => place.run(server.endpoint, ["--copy-to", to, "--keep=2"]);
@@ -223,7 +222,7 @@ test("during an outage of the bucket, retries displace nothing, and each day dis
 });
 
 test("the backup of an empty cluster on a new machine does not become the latest copy", async (t) => {
-  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const { server } = await startMember(t);
   const { program, kept } = await createCopyCommand(t);
   const find = async (target: RestoreTarget) => {
     const { path } = await BackupPlace.make(t);
@@ -244,7 +243,7 @@ test("the backup of an empty cluster on a new machine does not become the latest
 test("a bucket is reached through the HTTP proxy, and its certificate is verified there too", async (t) => {
   const proxy = await startHttpProxy(t, () => loopbackHost);
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const { server } = await startMember(t);
   const ca = new RsaCa(await temporaryDirectory(t));
   await ca.writeCa();
   const { cert, key } = await ca.issue("s3", { dns: ["s3.test"] });

@@ -5,13 +5,13 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { listBackups } from "../../../src/admin/backup/backup-directory.ts";
-import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { mayMount, SmallDisk } from "../../store/durability/small-disk.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { startRecording } from "./recording.ts";
+import { startMember } from "./start-member.ts";
 
 test("backups and the recorder leave the member its space, and old backups give way if that helps", async (t) => {
   if (!mayMount()) return skipOutsideCi(t, "mounting a small file system needs root");
@@ -20,7 +20,7 @@ test("backups and the recorder leave the member its space, and old backups give 
   const disk = new SmallDisk(join(directory, "small"), 650 << 20);
   try {
     const place = (await BackupPlace.make(t)).at(join(disk.path, "backups"));
-    const { server } = await startOn(t, "appliance", join(directory, "member"));
+    const { server } = await startMember(t);
     const run = (dataDir = disk.path) => place.run(server.endpoint, ["--keep-at-least=1"], { ETCD_DATA_DIR: dataDir });
     const allocate = (path: string, mebibytes: number) => execFileSync("fallocate", ["-l", `${mebibytes}M`, path]);
     const listYears = async () =>

@@ -7,12 +7,12 @@ import { test } from "node:test";
 import { findPoint } from "../../../src/admin/restore/find-point.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
-import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { createCopyCommand } from "./copy-command.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { startRecording } from "./recording.ts";
+import { startMember } from "./start-member.ts";
 
 function generateKey(path: string) {
   execFileSync("age-keygen", ["-o", path], { stdio: "ignore" });
@@ -28,7 +28,7 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   ];
   const keyOf = (name: string) => generateKey(join(directory, name));
   const [first, second, other] = [keyOf("first"), keyOf("second"), keyOf("other")];
-  const { server } = await startOn(t, "appliance", join(directory, "member"));
+  const { server } = await startMember(t);
   const put = (value: string) => runEtcdctl(["--endpoints", server.endpoint, "put", "a", value], fakeIo());
   await mkdir(join(directory, "pki"));
   await writeFile(join(directory, "pki/authority.json"), "the secret CA");

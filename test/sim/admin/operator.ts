@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import type { Captured } from "../../../src/admin/capture.ts";
 import { between, chance } from "../world/dice.ts";
 import { type Change, Command, type CommandHooks, type Outcome } from "./command.ts";
@@ -106,11 +106,12 @@ export class Operator {
     const breaks = (when: string) => this.observers.some((one) => one.breaksConnection?.(`${when}: ${text}`));
     const broken = { exitCode: 255, stdout: "", stderr: "Connection closed" };
     if (!this.obeys || host === undefined || breaks("before")) return broken;
-    const unit = args[0] === "restore" ? ["--service", "simulated"] : [];
+    // A simulated member does not send its store, so the other machines read the snapshot of the story.
+    const more = args[0] === "restore" ? [join(this.#site.directory, "backup.db"), "--service", "simulated"] : [];
     let outcome: Outcome = { exit: 0, lines: [] };
     if (program === "systemctl") await this.#restart(host);
     else if (input !== undefined) outcome = await this.#useText(input, host, args.slice(3));
-    else if (program === "etcdctl") outcome = await this.#begin(host, [...args, ...unit], { printed() {}, later() {} });
+    else if (program === "etcdctl") outcome = await this.#begin(host, [...args, ...more], { printed() {}, later() {} });
     if (outcome.exit === "killed" || breaks("after")) return broken;
     const said = outcome.lines.join("\n");
     return { exitCode: outcome.exit, stdout: outcome.lines.at(-1) ?? "", stderr: said };

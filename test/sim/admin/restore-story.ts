@@ -57,7 +57,9 @@ export async function restore(story: Story): Promise<void> {
   const isWritten = says(/has been written to since/);
   if (others.length > 0 && chance(random, 500)) {
     site.count("restore through SSH");
-    await story.complete(first, [...args, ...sshFlags]);
+    // A command that is killed on the other machine breaks its connection.
+    const isBroken = ({ lines }: Outcome) => lines.some((line) => line.includes("the connection has failed"));
+    while ((await story.complete(first, [...args, ...sshFlags], isBroken)).exit !== 0) await loop.sleep(3_000);
   } else {
     await story.complete(first, args, others.length > 0 ? says(/not healthy yet: it needs a majority/) : isWritten);
     for (const host of others) {
