@@ -76,6 +76,7 @@ function formatFlag(flags: FlagValues, name: string): string {
 /** Reads the member's settings file. If that is missing, invalid or unreadable, it uses the ETCD_* variables. */
 async function readOwnMember({ flags, io: { env } }: CliInvocation, warn?: (line: string) => void): Promise<OwnMember> {
   const file = flags.text("member-file");
+  let dataDir = env.ETCD_DATA_DIR;
   if (file !== "" && (await pathExists(file).catch(() => true))) {
     const { listPortableSettings } = await import("../../admin/init/operator-settings.ts");
     const config = await MachineConfig.read(file);
@@ -89,6 +90,7 @@ async function readOwnMember({ flags, io: { env } }: CliInvocation, warn?: (line
         "run the backup as the member's account, or set ETCDCTL_ENDPOINTS and its TLS files in backup.conf";
       warn?.(`cannot read ${path}, so the endpoint may be wrong: ${reason}; ${remedy}`);
     }
+    dataDir ||= resolution?.settings.dataDir;
     const clientUrls = resolution?.settings.advertiseClientUrls.map(({ href }) => href) ?? [];
     // The default URL suggests that the file is as installed, and that the server was configured in another way.
     if (resolution !== undefined && clientUrls.join() !== "http://localhost:2379") {
@@ -103,7 +105,7 @@ async function readOwnMember({ flags, io: { env } }: CliInvocation, warn?: (line
   return {
     name: env.ETCD_NAME || "default",
     clientUrls: (env.ETCD_ADVERTISE_CLIENT_URLS ?? "").split(/[\s,]+/).filter((url) => url !== ""),
-    dataDir: env.ETCD_DATA_DIR ?? "",
+    dataDir: dataDir ?? "",
     trustedCaFile: env.ETCD_TRUSTED_CA_FILE ?? "",
     certFile: env.ETCD_CERT_FILE ?? "",
     keyFile: env.ETCD_KEY_FILE ?? "",

@@ -33,6 +33,10 @@ test("backups and the recorder leave the member its space, and old backups give 
     assert.deepEqual(await listYears(), ["2022", "2021", "2020"]);
 
     const memberFile = join(directory, "m.conf");
+    await writeFile(memberFile, `ETCD_DATA_DIR=${disk.path}\n`);
+    const withDefaultUrl = await place.run(server.endpoint, ["--member-file", memberFile]);
+    assert.match(withDefaultUrl.stderr, /stay free for the member/);
+
     await writeFile(
       memberFile,
       `ETCD_DATA_DIR=${disk.path}\nETCD_ADVERTISE_CLIENT_URLS=http://${server.endpoint.replace("http://", "")}\n`,
