@@ -171,6 +171,8 @@ const commands: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     }
     await site.waitUntilHealthy();
     assert.equal(await first.ctl("del", "app/mistake"), isLatest ? "1\n" : "0\n");
+    // Only one machine of a site takes backups. Its copy admits the next one, although the cluster has a new ID.
+    await backups.make();
     writer.resume();
   },
 
