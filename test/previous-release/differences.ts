@@ -20,6 +20,31 @@ function explain(reason: string, changelog: string, failures: readonly Failure[]
 }
 
 export const differences: readonly Difference[] = [
+  ...explain("It lists the copies, which now include a claim.", "`writer.*`", [
+    [
+      "test/admin/backup/copies.test.ts",
+      "a backup is copied to a bucket, and fetched on a machine without backups",
+      "writer..",
+    ],
+    ["test/admin/backup/copies.test.ts", "a command can store the copies", "writer.."],
+    [
+      "test/admin/backup/encryption.test.ts",
+      "nothing leaves the machine in the clear, age opens it all, and a restore needs the key",
+      "writer..",
+    ],
+  ]),
+  ...explain("It copies to a place with other backups.", "`ACCEPT-PREFIX`", [
+    [
+      "test/admin/backup/copies.test.ts",
+      "a backup that cannot be copied is kept, and the command fails",
+      "may be of another cluster",
+    ],
+    [
+      "test/admin/backup/copies.test.ts",
+      "the backup of an empty cluster on a new machine does not become the latest copy",
+      "may be of another cluster",
+    ],
+  ]),
   ...explain("It counts the files, and the new backup has a marker of its history.", "With several histories", [
     ["test/admin/backup/backup.test.ts", "a cluster that is older than its backups does not remove them", "-r5000.db"],
   ]),

@@ -107,7 +107,7 @@ function describeLeftovers(
   isSecure: boolean,
 ): string[] {
   return present.map(({ name }) => {
-    const advice = `on ${name}, run systemctl disable --now etcd; its files stay there`;
+    const advice = `on ${name}, run systemctl disable --now etcd etcd-backup.timer; its files stay there`;
     const isRevoked = machines.some((machine) => machine.name === name);
     if (isRevoked) return advice;
     const remedy = isSecure ? `; on the machine with the CA, run etcdctl certs revoke ${name}` : "";
