@@ -26,7 +26,7 @@ const params = {
   clients: ["<client>"],
   clientBytes: [66],
   ...Object.fromEntries(
-    "member detail remedy peer value peerValue running installed holder address machineId"
+    "member detail remedy peer value peerValue running installed holder address machine machineId"
       .split(" ")
       .map((name) => [name, `<${name}>`]),
   ),
