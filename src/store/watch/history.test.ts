@@ -28,6 +28,14 @@ async function filled(revisions: number, options: { keyAt(n: number): string; pa
   return { ...fixture, read, watch };
 }
 
+/** The pages that one scan of such a history loads. */
+async function countPages(keyAt: (n: number) => string, revisions: number): Promise<number> {
+  const { watch, settle, read } = await filled(revisions, { keyAt, pageCacheBytesMax: 0 });
+  watch("k", 2);
+  await settle();
+  return read.load;
+}
+
 test("watches on a few keys read only their events and pages, whether they arrive together or apart", async () => {
   for (const isApart of [false, true]) {
     const { watch, settle, read } = await filled(10_000, { keyAt: (n) => `k${n % 5_000}/`, pageCacheBytesMax: 0 });
@@ -72,6 +80,20 @@ test("watches with many of the events share one scan, also from different revisi
     skipped.map((revisions) => (30_000 - revisions) / 3),
   );
   assert.ok(read.changesFrom <= 30_000, `${read.changesFrom} changes`);
+});
+
+test("watches on many wide prefixes share one scan, although each has few of the events", async () => {
+  const keyAt = (n: number) => `k${n % 40}/${n}`;
+  const { watch, settle, read } = await filled(80_000, { keyAt, pageCacheBytesMax: 0 });
+  const counts = Array.from({ length: 40 }, (_, n) => watch(`k${n}/`, 2));
+  await settle();
+  assert.deepEqual(
+    counts.map((count) => count()),
+    Array(40).fill(2_000),
+  );
+  assert.ok(read.changesFrom + read.changesOf <= 1.5 * 80_000, JSON.stringify(read));
+  // Separate lookups would load each page once for every prefix.
+  assert.ok(read.load <= 4 * (await countPages(keyAt, 80_000)), `${read.load} pages`);
 });
 
 test("a watch near the current revision does not wait for a scan that is far behind", async () => {

@@ -1,8 +1,9 @@
 import type { ChangesFound, Missing, PageRef, Store } from "../mvcc/index.ts";
-import { WatchEvent } from "./event.ts";
+import { HistorySlice } from "./history-slice.ts";
 import {
   catchUpBytesMax,
   catchUpRevisionsMax,
+  firstLookupKeysMax,
   lookupKeysMax,
   lookupKeysPerScan,
   scannedShareMin,
@@ -41,14 +42,6 @@ interface LargeAhead {
   readonly revision: number;
 }
 
-interface HistorySlice {
-  readonly from: number;
-  readonly next: number;
-  readonly events: readonly WatchEvent[];
-  /** An upper bound on the size of the prev_kv encodings that the slice's events have cached. */
-  encodedBytes: number;
-}
-
 const changesLimits = {
   revisionsMax: catchUpRevisionsMax,
   bytesMax: catchUpBytesMax,
@@ -56,7 +49,7 @@ const changesLimits = {
 };
 
 /** A new watcher usually resumes a range with few of the events. */
-export const lookUpFirst: CatchUpPlan = { keysMax: lookupKeysMax, waitedRevisions: 0 };
+export const lookUpFirst: CatchUpPlan = { keysMax: firstLookupKeysMax, waitedRevisions: 0 };
 
 /**
  * The history as read by unsynced watchers. A step either looks up the changes of the watcher's keys in the index, or
@@ -65,13 +58,15 @@ export const lookUpFirst: CatchUpPlan = { keysMax: lookupKeysMax, waitedRevision
  */
 export class WatchHistory {
   readonly #store: Store;
-  #lookedUp: (HistorySlice & { readonly range: WatchRange }) | undefined;
+  #lookedUp: { readonly range: WatchRange; readonly slice: HistorySlice } | undefined;
   #scanned: HistorySlice | undefined;
   /** The last round in which a watcher has read from `#scanned`. */
   #scanRound = -1;
   #last: { group: WatchGroup; from: number; selection: Selection } | undefined;
   /** The last revision that was too large for a scan. */
   #large: LargeAhead | undefined;
+  /** The sums of the shares of the selections in the current round, and in the one before it. */
+  #shares = { round: -1, current: 0, previous: 0 };
 
   constructor(store: Store) {
     this.#store = store;
@@ -86,8 +81,8 @@ export class WatchHistory {
 
   /** Returns the group's next events. */
   missedBy(group: WatchGroup, step: Step): MissedEvents | LargeAhead | Missing {
-    const { from, plan } = step;
-    if (this.#last?.group === group && this.#last.from === from) return toMissed(this.#last.selection, plan);
+    const { from, plan, round } = step;
+    if (this.#last?.group === group && this.#last.from === from) return this.#toMissed(this.#last.selection, plan);
     const slice = this.#lookUp(group.range, step) ?? this.#waitForScan(step) ?? this.#scan(step);
     if ("kind" in slice) return slice;
     const selection = this.#select(slice, group, from);
@@ -95,18 +90,32 @@ export class WatchHistory {
     if (selection.kind !== "missing" && slice.encodedBytes > sharedEventBytesMax) this.release();
     if (selection.kind !== "selected") return selection;
     this.#last = { group, from, selection };
-    return toMissed(selection, plan);
+    if (this.#shares.round !== round) {
+      this.#shares = { round, current: 0, previous: this.#shares.round === round - 1 ? this.#shares.current : 0 };
+    }
+    this.#shares.current += selection.share;
+    return this.#toMissed(selection, plan);
+  }
+
+  /**
+   * Plans the next step. One lookup would replace 1 / share steps of a scan. The watchers of a round would share those
+   * steps, so their lookups together must cost less.
+   */
+  #toMissed({ fields, next, share }: Selection, { waitedRevisions }: CatchUpPlan): MissedEvents {
+    const roundShare = Math.max(this.#shares.current, this.#shares.previous);
+    const keysMax = share >= scannedShareMin ? 0 : Math.min(lookupKeysMax, Math.floor(lookupKeysPerScan / roundShare));
+    return { kind: "missed", fields, next, plan: { keysMax, waitedRevisions } };
   }
 
   #lookUp(range: WatchRange, { from, plan: { keysMax } }: Step): HistorySlice | LargeAhead | Missing | undefined {
     const kept = this.#lookedUp;
-    if (kept?.range === range && covers(kept, from)) return kept;
+    if (kept?.range === range && kept.slice.covers(from)) return kept.slice;
     if (keysMax === 0) return undefined;
     const read = this.#store.changesOf({ key: range.key, end: range.end, from, keysMax }, changesLimits);
     const slice = read && this.#toSlice(read, from);
     if (slice === undefined || "kind" in slice) return slice;
-    this.#lookedUp = { ...slice, range };
-    return this.#lookedUp;
+    this.#lookedUp = { range, slice };
+    return slice;
   }
 
   /**
@@ -123,7 +132,7 @@ export class WatchHistory {
 
   #scan({ from, round }: Step): HistorySlice | LargeAhead | Missing {
     if (this.#large?.revision === from) return this.#large;
-    if (this.#scanned === undefined || !covers(this.#scanned, from)) {
+    if (!this.#scanned?.covers(from)) {
       const slice = this.#toSlice(this.#store.changesFrom(from, changesLimits), from);
       if ("kind" in slice) {
         if (slice.kind === "large") this.#large = slice;
@@ -140,7 +149,7 @@ export class WatchHistory {
     const { changes, next } = read;
     if (changes.length === 0 && next <= this.#store.currentRevision) return { kind: "large", revision: next };
     this.#last = undefined;
-    return { from, next, events: changes.map((change) => new WatchEvent(change)), encodedBytes: 0 };
+    return new HistorySlice(from, read);
   }
 
   /**
@@ -156,14 +165,10 @@ export class WatchHistory {
     let current = { revision: 0, bytes: 0, fields: 0 };
     let firstMissing: typeof current | undefined;
     let next = slice.next;
-    let [seen, inRange] = [0, 0];
-    for (const event of slice.events) {
+    const events = slice.findEvents(group.range);
+    for (const event of events) {
       const { main } = event.change;
-      if (main < from) continue;
-      seen++;
-      if (!group.range.holds(event.change.key)) continue;
-      inRange++;
-      if (!group.wantsKind(event.change)) continue;
+      if (main < from || !group.wantsKind(event.change)) continue;
       if (main !== current.revision) {
         if (prevKv && bytes >= catchUpBytesMax) {
           next = main;
@@ -189,20 +194,9 @@ export class WatchHistory {
       bytes += field.length;
       if (prevKv) slice.encodedBytes += field.length;
     }
-    // A lookup does not see the changes of other keys, but each revision has at least one change.
-    const share = inRange / Math.max(seen, next - from);
+    const share = events.length / slice.changeCount;
     if (firstMissing === undefined) return { kind: "selected", fields, next, share };
     if (firstMissing.fields === 0) return { kind: "missing", pages: [...pages] };
     return { kind: "selected", fields: fields.slice(0, firstMissing.fields), next: firstMissing.revision, share };
   }
-}
-
-function covers(slice: HistorySlice, revision: number): boolean {
-  return slice.from <= revision && revision < slice.next;
-}
-
-/** Plans the next step. One lookup would replace 1 / share steps of a scan. */
-function toMissed({ fields, next, share }: Selection, { waitedRevisions }: CatchUpPlan): MissedEvents {
-  const keysMax = share >= scannedShareMin ? 0 : Math.min(lookupKeysMax, Math.floor(lookupKeysPerScan / share));
-  return { kind: "missed", fields, next, plan: { keysMax, waitedRevisions } };
 }

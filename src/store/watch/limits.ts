@@ -12,6 +12,9 @@ export const catchUpBytesMax = 1024 * 1024;
 /** One step examines at most this many keys in the index, which takes up to 3 ms. A wider range needs a scan. */
 export const lookupKeysMax = 16_384;
 
+/** A new watcher with more changed keys begins with a step of a scan, which finds its share of all changes. */
+export const firstLookupKeysMax = 1_024;
+
 /** A range that has at least this share of all changes is cheaper to scan, and the scan can be shared. */
 export const scannedShareMin: number = 1 / 8;
 
