@@ -45,7 +45,7 @@ test("a member reports them in /version, the metrics and its status, also throug
   const label = `appliance_version="${applianceVersion}"`;
   assert.deepEqual((await fetchText("/metrics")).match(/^etcd_server_appliance_.*/gm), [
     `etcd_server_appliance_version{${label}} 1`,
-    `etcd_server_appliance_build_info{${label},appliance_commit="${commit}"} 1`,
+    `etcd_server_appliance_build_info{appliance_commit="${commit}",${label}} 1`,
   ]);
 
   const grpcProxy = await startSubProgram(t, "grpc-proxy", ["--endpoints", endpoint]);

@@ -6,7 +6,10 @@ export function exportConditions(
   metrics: Pick<EtcdMetrics, "etcd_server_condition">,
   { catalog, list }: { readonly catalog: FindingCatalog; readonly list: () => readonly Finding[] },
 ): void {
-  for (const code of Object.keys(catalog)) {
-    metrics.etcd_server_condition.labels(code).readFrom(() => (list().some((one) => one.code === code) ? 1 : 0));
-  }
+  const family = metrics.etcd_server_condition;
+  const gauges = Object.keys(catalog).map((code) => ({ code, gauge: family.labels(code) }));
+  family.updateWith(() => {
+    const findings = list();
+    for (const { code, gauge } of gauges) gauge.set(findings.some((one) => one.code === code) ? 1 : 0);
+  });
 }

@@ -80,13 +80,14 @@ export class Histogram {
   }
 }
 
-type Instrument = Counter | Gauge | Histogram;
+export type Instrument = Counter | Gauge | Histogram;
 
 /** One instrument for each set of label values. Hot code looks its child up once and keeps it. */
 export class Family<Labels extends readonly string[], I extends Instrument> {
   readonly labelNames: Labels;
   readonly #make: () => I;
   readonly #series = new Map<string, { readonly values: readonly string[]; readonly child: I }>();
+  #update: (() => void) | undefined;
 
   constructor(labelNames: Labels, make: () => I) {
     this.labelNames = labelNames;
@@ -116,7 +117,13 @@ export class Family<Labels extends readonly string[], I extends Instrument> {
     for (const [key, { values }] of this.#series) if (values.includes(value)) this.#series.delete(key);
   }
 
+  /** Calls `update` before each scrape from now on: for series whose values are computed together. */
+  updateWith(update: () => void): void {
+    this.#update = update;
+  }
+
   series(): Iterable<{ readonly values: readonly string[]; readonly child: I }> {
+    this.#update?.();
     return this.#series.values();
   }
 }

@@ -44,7 +44,7 @@ test("a scrape shows measured values under all their names", async () => {
   assert.match(text, /^etcd_mvcc_put_total 3$/m);
   assert.match(text, /^etcd_debugging_mvcc_put_total 3$/m);
   assert.match(text, /^etcd_network_peer_sent_bytes_total\{To="8e9e05c52164694d"\} 10$/m);
-  assert.match(text, /version="v3",op="Put",success="true",le="0.0002"\} 1$/m);
+  assert.match(text, /op="Put",success="true",version="v3",le="0.0002"\} 1$/m);
   assert.match(text, /^process_resident_memory_bytes \d{7,}$/m);
   assert.match(text, /^promhttp_metric_handler_requests_in_flight 1$/m);
   assert.match((await metrics.scrape()).text, /requests_total\{code="200"\} 1$/m);

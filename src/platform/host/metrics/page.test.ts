@@ -39,3 +39,16 @@ test("a page has help, type and samples of each metric", async () => {
   );
   assert.match(page.contentType, /^text\/plain; version=0\.0\.4/);
 });
+
+test("labels are sorted by name with le last, and each scrape has the current values and series", async () => {
+  const page = new MetricsPage();
+  const family = new Family(["type", "To", "name"] as const, () => new Histogram([1]));
+  page.add("etcd_time_seconds", { type: "histogram", help: "Time." }, family);
+  const buckets = async () => (await page.text()).split("\n").filter((line) => line.includes('le="1"'));
+  family.labels("t", "a", "n").observe(1);
+  assert.deepEqual(await buckets(), ['etcd_time_seconds_bucket{To="a",name="n",type="t",le="1"} 1']);
+  family.labels("t", "a", "n").observe(1);
+  assert.deepEqual(await buckets(), ['etcd_time_seconds_bucket{To="a",name="n",type="t",le="1"} 2']);
+  family.remove("t", "a", "n");
+  assert.deepEqual(await buckets(), []);
+});

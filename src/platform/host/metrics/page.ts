@@ -7,16 +7,17 @@ import {
   Histogram as PrintedHistogram,
   Registry,
 } from "@prometheus-io/client";
-import { type Counter, Family, type Gauge, Histogram } from "./instruments.ts";
+import { Family, Histogram, type Instrument } from "./instruments.ts";
 import type { MetricRow } from "./rows.ts";
 
-type SomeFamily = Family<readonly string[], Counter | Gauge | Histogram>;
-export type PageEntry = Counter | Gauge | Histogram | SomeFamily;
+export type PageEntry = Instrument | Family<readonly string[], Instrument>;
 
 interface Sample {
-  readonly metricName?: string;
+  readonly metricName: string;
   readonly labels: Record<string, string>;
-  readonly value: number;
+  /** The library formats each such object only once. It formats `labels` in every scrape, so they stay empty. */
+  readonly sharedLabels: Record<string, string>;
+  value: number;
 }
 
 /**
@@ -29,32 +30,52 @@ export function goNumber(value: number): string {
   return `${digits}e${power[0]}${power.slice(1).padStart(2, "0")}`;
 }
 
-function histogramSamples(name: string, labels: Record<string, string>, histogram: Histogram): Sample[] {
-  const samples: Sample[] = [];
-  let below = 0;
-  for (const [i, bound] of histogram.bounds.entries()) {
-    below += histogram.counts[i]!;
-    const withBound = { ...labels, le: goNumber(bound) };
-    samples.push({ metricName: `${name}_bucket`, labels: withBound, value: below });
-  }
-  const withInfinity = { ...labels, le: "+Inf" };
-  samples.push({ metricName: `${name}_bucket`, labels: withInfinity, value: histogram.count });
-  samples.push({ metricName: `${name}_sum`, labels, value: histogram.sum });
-  samples.push({ metricName: `${name}_count`, labels, value: histogram.count });
-  return samples;
+/** As in Go's client, labels are sorted by name, and `le` comes last. Scripts match whole lines. */
+function createSamples(name: string, pairs: readonly (readonly [string, string])[], instrument: Instrument): Sample[] {
+  const labels = Object.fromEntries(pairs.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  const create = (suffix: string, sharedLabels = labels): Sample => ({
+    metricName: name + suffix,
+    labels: {},
+    sharedLabels,
+    value: 0,
+  });
+  if (!(instrument instanceof Histogram)) return [create("")];
+  const buckets = [...instrument.bounds.map(goNumber), "+Inf"].map((le) => create("_bucket", { ...labels, le }));
+  return [...buckets, create("_sum"), create("_count")];
 }
 
+/** The values in the order of `createSamples`. */
+function readValues(instrument: Instrument): number[] {
+  if (!(instrument instanceof Histogram)) return [instrument.value];
+  const { counts, count, sum } = instrument;
+  const values: number[] = [];
+  for (const inBucket of counts) values.push((values.at(-1) ?? 0) + inBucket);
+  values.push(count, sum, count);
+  return values;
+}
+
+const samplesByInstrument = new WeakMap<Instrument, Sample[]>();
+
 function listSamples(name: string, entry: PageEntry): Sample[] {
-  const children =
+  const { labelNames, series } =
     entry instanceof Family
-      ? [...entry.series()].map(({ values, child }) => {
-          const pairs = entry.labelNames.map((label, i) => [label, values[i]!]);
-          return { labels: Object.fromEntries(pairs) as Record<string, string>, child };
-        })
-      : [{ labels: {}, child: entry }];
-  return children.flatMap(({ labels, child }) =>
-    child instanceof Histogram ? histogramSamples(name, labels, child) : [{ labels, value: child.value }],
-  );
+      ? { labelNames: entry.labelNames, series: entry.series() }
+      : { labelNames: [], series: [{ values: [], child: entry }] };
+  const all: Sample[] = [];
+  for (const { values, child } of series) {
+    const samples = samplesByInstrument.getOrInsertComputed(child, () =>
+      createSamples(
+        name,
+        labelNames.map((label, i) => [label, values[i]!]),
+        child,
+      ),
+    );
+    readValues(child).forEach((value, i) => {
+      samples[i]!.value = value;
+      all.push(samples[i]!);
+    });
+  }
+  return all;
 }
 
 /** Creates a metric of the library that reads its values from one of the appliance's instruments. */

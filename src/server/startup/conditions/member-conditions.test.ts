@@ -32,7 +32,8 @@ function setUp() {
 
 test("a filling disk is a warning first, and keeps proxies away only when it is full", async () => {
   const { metrics, machine, member, conditions, codesAfter } = setUp();
-  const effects = () => [metrics.etcd_server_condition.labels("disk-full").value, rateImpairment(conditions.list())];
+  const scrape = () => [...metrics.etcd_server_condition.series()].find(({ values }) => values[0] === "disk-full");
+  const effects = () => [scrape()?.child.value, rateImpairment(conditions.list())];
   machine.space.usedPercent = 98;
   assert.deepEqual([await codesAfter(4), effects()], [["disk-nearly-full"], [0, 0]]);
   member.status.diskFault = "ENOSPC: /private/wal";
