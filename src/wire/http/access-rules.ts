@@ -43,8 +43,9 @@ export function hostRejection(
   { hosts }: Pick<AccessRules, "hosts">,
   { host, isTls }: Pick<HttpRequest, "host" | "isTls">,
 ): HttpResponse | undefined {
+  if (isTls || hosts.length === 0 || hosts.includes("*")) return undefined;
   const name = stripPort(host);
-  if (isTls || hosts.length === 0 || hosts.includes("*") || hosts.includes(name)) return undefined;
+  if (hosts.includes(name)) return undefined;
   return {
     status: 421,
     headers: { "Content-Type": "text/plain; charset=utf-8" },

@@ -1,5 +1,6 @@
 import type { Reservation } from "../../platform/base/index.ts";
 import type { HttpRequest } from "./http-handler.ts";
+import { readChunk } from "./read-chunk.ts";
 
 /** A body is in memory three times: as its chunks, as their concatenation, and in decoded form. */
 const bodyCopies = 3;
@@ -60,7 +61,7 @@ export async function readBody(
   const memory = new BodyMemory(request, bytesMax);
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of request.body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+  for (let chunk = await readChunk(request.body); chunk !== undefined; chunk = await readChunk(request.body)) {
     bytes += chunk.length;
     if (bytes > bytesMax) return undefined;
     await memory.cover(bytes);

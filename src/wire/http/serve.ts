@@ -1,5 +1,4 @@
 import { type IncomingMessage, Server, type ServerOptions, type ServerResponse } from "node:http";
-import type { Readable } from "node:stream";
 import type { Logger, Turns } from "../../platform/base/index.ts";
 import {
   describePeer,
@@ -89,7 +88,7 @@ export function http1Server(
     shouldUpgradeCallback(incoming) {
       try {
         if (!isWebsocket(incoming)) return false;
-        const request = fromHttp1(incoming, neverGone);
+        const request = fromHttp1(incoming);
         return checkBrowser(endpoints, request) === undefined && endpoints.acceptsWebsocket(request);
       } catch (error) {
         onInternalError(error);
@@ -112,7 +111,7 @@ export function http1Server(
       if (socket.destroyed) memory.close();
       else outgoing.once("close", () => memory.close());
       const serve = async (): Promise<void> => {
-        const response = await respond({ ...fromHttp1(incoming, onClientGone(incoming, outgoing)), memory });
+        const response = await respond(fromHttp1(incoming, { onGone: onClientGone(incoming, outgoing), memory }));
         try {
           discardRest(incoming, turns);
           await sendHttp1(outgoing, response, { memory, turns });
@@ -130,7 +129,7 @@ export function http1Server(
   );
   server.on("upgrade", (incoming, socket, head) => {
     try {
-      websockets.begin(fromHttp1(incoming, neverGone), { incoming, socket, head });
+      websockets.begin(fromHttp1(incoming), { incoming, socket, head });
     } catch (error) {
       onInternalError(error);
       socket.destroy();
@@ -224,8 +223,9 @@ function findReadAheadBytes({ headers }: IncomingMessage): number {
 }
 
 /** Reads what the handler has left of a body, one chunk per turn. */
-function discardRest(body: Readable, turns: Turns | undefined): void {
-  if (turns !== undefined && !body.readableEnded) {
+function discardRest(body: IncomingMessage, turns: Turns | undefined): void {
+  if (body.complete && body.readableLength === 0) return;
+  if (turns !== undefined) {
     body.on("data", () => {
       body.pause();
       turns.wait(() => body.resume(), "heavy");
@@ -234,21 +234,28 @@ function discardRest(body: Readable, turns: Turns | undefined): void {
   body.resume();
 }
 
-/** The request uses its connection's memory reservation until the caller gives it one of its own. */
-function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): HttpRequest {
+/** Without a memory reservation of its own, the request uses that of its connection. */
+function fromHttp1(
+  incoming: IncomingMessage,
+  { onGone = neverGone, memory = findAccount(incoming.socket).connection }: Partial<HttpRequest> = {},
+): HttpRequest {
   const headers = new Map<string, string>();
-  for (const [name, value] of Object.entries(incoming.headers)) {
+  for (const name in incoming.headers) {
+    const value = incoming.headers[name];
     if (value !== undefined) headers.set(name, Array.isArray(value) ? value.join(", ") : value);
   }
+  const { path, query, rawQuery } = parseTarget(incoming.url ?? "/");
   return {
     method: incoming.method ?? "GET",
-    ...parseTarget(incoming.url ?? "/"),
+    path,
+    query,
+    rawQuery,
     headers,
     host: headers.get("host") ?? "",
     isTls: "encrypted" in incoming.socket,
     peer: describePeer(incoming.socket),
     body: incoming,
-    memory: findAccount(incoming.socket).connection,
+    memory,
     onGone,
   };
 }

@@ -106,6 +106,13 @@ test("zero and empty fields are omitted, unless they have explicit presence", ()
   assert.equal(written(etcdserverpb.Compare, compare), '{"version":"0"}');
 });
 
+test("a string is omitted only if it is empty", () => {
+  const { Member } = etcdserverpb;
+  for (const name of ["0", "false", '""']) {
+    assert.equal(written(Member, Member.create({ name })), JSON.stringify({ name }));
+  }
+});
+
 test("a large response is written in small pieces, in the field order of the .proto file", () => {
   const kvs = Array.from({ length: 5_000 }, (_, n) =>
     mvccpb.KeyValue.create({ key: Buffer.from(`key ${n}`), value: Buffer.alloc(20) }),
@@ -115,7 +122,7 @@ test("a large response is written in small pieces, in the field order of the .pr
     RangeResponse.encode(RangeResponse.create({ kvs })),
   ];
   const pieces = [...writeMessage(RangeResponse as unknown as AnyCodec, Buffer.concat(parts))];
-  assert.ok(Math.max(...pieces.map((piece) => piece.length)) < 100);
+  assert.ok(Math.max(...pieces.map((piece) => piece.length)) < 20_000);
   const text = pieces.join("");
   assert.match(text, /^\{"kvs":\[\{"key":"a2V5IDA=","value":"A+="\},/);
   assert.match(text, /\],"more":true,"count":"5000"\}$/);

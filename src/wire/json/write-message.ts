@@ -3,11 +3,13 @@
 // JSON has the fields in the order of the .proto file, and protobuf may have any order. So small fields are kept until
 // a list or a large field follows, which is written at once. The items of a list must be adjacent, as in every encoder.
 import { assert } from "../../platform/base/index.ts";
-import { type AnyCodec, type FieldDescriptor, Reader } from "../protobuf/index.ts";
-import { isOmitted, messageText, valueText } from "./message-text.ts";
+import { type AnyCodec, Reader } from "../protobuf/index.ts";
+import { type FieldText, findLayout, messageText, valueText } from "./message-text.ts";
 
 /** Larger fields are converted in parts. This size takes less than a millisecond. */
 const wholeBytesMax = 64 * 1024;
+/** The small fields of a large message are yielded together, once they have this size. */
+const groupBytes = 8 * 1024;
 /** The maximum size of a field's tag together with its length or numeric value. */
 const fieldHeadBytesMax = 15;
 
@@ -62,27 +64,36 @@ export class MessageWriter {
       yield messageText(this.#take(length), codec);
       return;
     }
-    const object = new JsonObject(codec);
+    const { inOrder, byNumber } = findLayout(codec);
+    const object = new JsonObject(inOrder);
+    let text = "";
+    let groupEnd = this.#position + groupBytes;
     for (const end = this.#position + length; this.#position < end;) {
+      if (this.#position >= groupEnd) {
+        yield text;
+        text = "";
+        groupEnd = this.#position + groupBytes;
+      }
       const headBytesMax = Math.min(fieldHeadBytesMax, end - this.#position);
       while (this.#availableBytes < headBytesMax) yield undefined;
       const { tag, headBytes, bodyBytes } = this.#peekField(codec, headBytesMax);
       assert(this.#position + headBytes + bodyBytes <= end, "a field ends within its message");
-      const field = codec.fields.find(({ number }) => number === tag >>> 3);
-      if (bodyBytes > wholeBytesMax && (field?.type === "message" || field?.type === "bytes")) {
+      const known = byNumber[tag >>> 3];
+      if (bodyBytes > wholeBytesMax && (known?.field.type === "message" || known?.field.type === "bytes")) {
         this.#at += headBytes;
-        yield object.begin(field);
-        yield* field.type === "message" ? this.#message(field.codec(), bodyBytes) : this.#base64(bodyBytes);
+        yield text + object.begin(known);
+        text = "";
+        yield* known.field.type === "message" ? this.#message(known.field.codec(), bodyBytes) : this.#base64(bodyBytes);
         continue;
       }
       while (this.#availableBytes < headBytes + bodyBytes) yield undefined;
       const reader = this.#take(headBytes + bodyBytes);
-      if (field === undefined) continue;
-      const value = valueText(reader, field, reader.tag(codec.name));
-      if (field.repeated) yield object.begin(field) + value;
-      else object.keep(field, value);
+      if (known === undefined) continue;
+      const value = valueText(reader, known, reader.tag(codec.name));
+      if (known.field.repeated) text += object.begin(known) + value;
+      else object.keep(known, value);
     }
-    yield object.end();
+    yield text + object.end();
   }
 
   #peekField(codec: AnyCodec, bytesMax: number): { tag: number; headBytes: number; bodyBytes: number } {
@@ -95,7 +106,6 @@ export class MessageWriter {
   }
 
   *#base64(length: number): Pieces {
-    yield '"';
     for (let left = length; left > 0;) {
       // Base64 encodes groups of three bytes, so every part but the last must be a multiple of three bytes long.
       const part = Math.min(left, 3 * (wholeBytesMax / 4));
@@ -104,31 +114,31 @@ export class MessageWriter {
       this.#at += part;
       left -= part;
     }
-    yield '"';
   }
 }
 
 /** Writes the names and punctuation of a JSON object, and buffers small fields to emit them in .proto order. */
 class JsonObject {
-  readonly #fields: readonly FieldDescriptor[];
-  readonly #kept = new Map<FieldDescriptor, string>();
-  readonly #written = new Set<FieldDescriptor>();
-  #list: FieldDescriptor | undefined;
+  readonly #fields: readonly FieldText[];
+  readonly #kept = new Map<FieldText, string>();
+  readonly #written = new Set<FieldText>();
+  /** The field whose value was written last, and which is not closed yet. */
+  #open: FieldText | undefined;
 
-  constructor({ fields }: AnyCodec) {
+  constructor(fields: readonly FieldText[]) {
     this.#fields = fields;
   }
 
-  keep(field: FieldDescriptor, value: string): void {
-    if (!isOmitted(field, value)) this.#kept.set(field, value);
+  keep(field: FieldText, value: string): void {
+    if (value !== field.omitted) this.#kept.set(field, value);
   }
 
   /** The text before a value of this field. */
-  begin(field: FieldDescriptor): string {
-    if (field === this.#list) return ",";
-    const before = this.#flush(this.#fields.indexOf(field)) + this.#name(field);
-    this.#list = field.repeated ? field : undefined;
-    return field.repeated ? `${before}[` : before;
+  begin(field: FieldText): string {
+    if (field === this.#open && field.field.repeated) return field.separator;
+    const before = this.#flush(field.index) + this.#label(field);
+    this.#open = field;
+    return before;
   }
 
   end(): string {
@@ -136,19 +146,19 @@ class JsonObject {
     return this.#written.size === 0 ? "{}" : `${rest}}`;
   }
 
-  /** Closes the open list, and writes the buffered values among the first `count` fields. */
+  /** Closes the open field, and writes the buffered values among the first `count` fields. */
   #flush(count: number): string {
-    let text = this.#list === undefined ? "" : "]";
+    let text = this.#open?.closing ?? "";
     for (const field of this.#fields.slice(0, count)) {
       const value = this.#kept.get(field);
-      if (this.#kept.delete(field)) text += this.#name(field) + value;
+      if (this.#kept.delete(field)) text += this.#label(field) + value + field.closing;
     }
     return text;
   }
 
-  #name(field: FieldDescriptor): string {
+  #label(field: FieldText): string {
     assert(!this.#written.has(field), "the parts of a field are adjacent");
     this.#written.add(field);
-    return `${this.#written.size === 1 ? "{" : ","}"${field.protoName}":`;
+    return this.#written.size === 1 ? field.opening : field.following;
   }
 }

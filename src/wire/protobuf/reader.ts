@@ -240,6 +240,13 @@ export class Reader {
     return this.#bytes.subarray(start, this.at);
   }
 
+  /** A bytes field in base64. */
+  base64(where: string): string {
+    const length = this.#length(where);
+    this.at += length;
+    return this.#bytes.toString("base64", this.at - length, this.at);
+  }
+
   string(where: string): string {
     const length = this.#length(where);
     if (length === 0) return "";

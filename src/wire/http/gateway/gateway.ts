@@ -24,9 +24,10 @@ import {
 } from "../http-handler.ts";
 import { pieceBytes } from "../limits.ts";
 import { intermediaryField } from "../proxy-protocol.ts";
+import { holdBody } from "../read-chunk.ts";
 import { errorResponse, errorText, toHttpStatus } from "./errors.ts";
-import { RequestDecoder } from "./request-decoder.ts";
-import { escapedForHtml, messageText } from "./response-text.ts";
+import { RequestDecoder, type RequestMessages } from "./request-decoder.ts";
+import { escapedForHtml, largeText, smallText } from "./response-text.ts";
 import { routes } from "./routes.ts";
 
 interface GatewayOptions {
@@ -76,7 +77,7 @@ function rejectCertificate({ isTls, peer }: HttpRequest, options: GatewayOptions
 
 /** @throws {StatusError} */
 function methodFor({ method, path, headers }: HttpRequest): MethodDescriptor {
-  const route = routes.get(decodedPath(path));
+  const route = routes.get(path) ?? routes.get(decodedPath(path));
   if (route === undefined) throw new StatusError(StatusCode.notFound, "Not Found");
   const isForm = headers.get("content-type") === "application/x-www-form-urlencoded";
   const override = isForm ? headers.get("x-http-method-override") : undefined;
@@ -138,7 +139,7 @@ class GatewayCall {
   async #run(method: MethodDescriptor): Promise<HttpResponse> {
     const timeoutMs = parseTimeout(this.#request);
     const messages = this.#options.decoder.messages(this.#request, method.request);
-    const { value: first } = await messages.next();
+    const first = await messages.next();
     const call = this.#begin(method, timeoutMs);
     // An empty body stands for an empty message.
     if (!method.requestStream)
@@ -159,12 +160,17 @@ class GatewayCall {
   }
 
   /** After an invalid request the rest of the body is ignored and the stream continues, as in upstream etcd. */
-  async #sendAll(call: LocalCall, { first, more }: { first: Buffer; more: AsyncIterable<Buffer> }): Promise<void> {
+  async #sendAll(call: LocalCall, { first, more }: { first: Buffer; more: RequestMessages }): Promise<void> {
+    const { body } = this.#request;
+    const release = holdBody(body);
     try {
-      await call.send(first, { isLast: false });
-      for await (const message of more) await call.send(message, { isLast: false });
+      for (let message: Buffer | undefined = first; message !== undefined; message = await more.next()) {
+        await call.send(message, { isLast: false });
+      }
     } catch (error) {
-      if (findStatus(error) === undefined && !isAborted(this.#request.body)) throw error;
+      if (findStatus(error) === undefined && !isAborted(body)) throw error;
+    } finally {
+      release();
     }
     call.finishRequests();
   }
@@ -174,7 +180,9 @@ class GatewayCall {
     if (message === undefined) return clientClosedResponse;
     // Throws if the call failed after its response.
     if (Buffer.isBuffer(message)) await call.next();
-    const text = messageText(response, message, this.#options.clock);
+    const small = smallText(response, message);
+    if (small !== undefined) return { status: 200, headers: responseHeaders, body: small };
+    const text = largeText(response, message, this.#options.clock);
     if (message.length > pieceBytes) return { status: 200, headers: responseHeaders, body: text };
     let body = "";
     for await (const piece of text) body += piece;
@@ -201,7 +209,12 @@ class GatewayCall {
     let isMidLine = false;
     try {
       for (let next: LocalResponse | undefined = first; next !== undefined; next = await call.next()) {
-        for await (const text of messageText(response, next, this.#options.clock)) {
+        const small = smallText(response, next);
+        if (small !== undefined) {
+          yield `{"result":${escapedForHtml(small)}}\n`;
+          continue;
+        }
+        for await (const text of largeText(response, next, this.#options.clock)) {
           yield (isMidLine ? "" : '{"result":') + escapedForHtml(text);
           isMidLine = true;
         }

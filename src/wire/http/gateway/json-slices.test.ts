@@ -6,9 +6,9 @@ import { unlimitedReservation } from "../../../platform/base/index.ts";
 import { SliceMeter } from "../../../platform/base/testing/slice-meter.ts";
 import { type AnyCodec, etcdserverpb } from "../../protobuf/index.ts";
 import { streamText } from "../stream-text.ts";
-import { jsonValues } from "./json-values.ts";
+import { JsonValues } from "./json-values.ts";
 import { RequestDecoder } from "./request-decoder.ts";
-import { messageText } from "./response-text.ts";
+import { largeText } from "./response-text.ts";
 
 const codec = etcdserverpb.TxnRequest as unknown as AnyCodec;
 const items = 10_000;
@@ -18,7 +18,7 @@ test("a large body is scanned 64 KiB at a time, even if it arrives at once", asy
   const clock = new SliceMeter();
   const json = `{"value":"${"a".repeat(1_000_000)}"}`;
   const memory = { cover: (bytes: number) => void clock.count(bytes - clock.workTotal), complete() {} };
-  await jsonValues(bodyOf(json), { valueBytesMax: json.length, clock, memory }).next();
+  await new JsonValues(bodyOf(json), { valueBytesMax: json.length, clock, memory }).next();
   assert.deepEqual([clock.workTotal, clock.workMax], [json.length, 64 * 1024]);
 });
 
@@ -39,7 +39,7 @@ test("encoding a long list yields every few hundred items", async () => {
   const clock = new SliceMeter();
   const { Compare, TxnRequest } = etcdserverpb;
   const compare = Array(items).fill(Compare.create({ key: Buffer.alloc(30) }));
-  await Array.fromAsync(messageText(codec, TxnRequest.encode(TxnRequest.create({ compare })), clock));
+  await Array.fromAsync(largeText(codec, TxnRequest.encode(TxnRequest.create({ compare })), clock));
   assert.ok(clock.yields >= items / 500, `${clock.yields} yields`);
 });
 

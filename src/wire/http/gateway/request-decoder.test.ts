@@ -14,7 +14,7 @@ const decode = (decoder: RequestDecoder, json: string, memory = unlimitedReserva
 
 test("a request with more list items than its message could hold is rejected while it is decoded", async () => {
   const decoder = new RequestDecoder({ clock: new ManualClock(), receiveBytesMax: 1_000 });
-  assert.equal((await decode(decoder, compares(500))).value?.length, 1_000);
+  assert.equal((await decode(decoder, compares(500)))?.length, 1_000);
   await assert.rejects(decode(decoder, compares(501)), /its lists have more than 500 items/);
 });
 
@@ -48,10 +48,10 @@ test("a body is reserved by its declared length, and a large one waits until ano
   await clock.yield();
   assert.equal(budget.usedBytes, 300_000);
   const waiting = decode(decoder, `{${" ".repeat(100_000)}}`, call("large"));
-  assert.equal((await decode(decoder, "{}", call("small"))).value?.length, 0);
+  assert.equal((await decode(decoder, "{}", call("small")))?.length, 0);
   await clock.yield();
   assert.equal(budget.waitingCount, 1);
   body.destroy(new Error("disconnected"));
   await assert.rejects(unfinished, /disconnected/);
-  assert.deepEqual([(await waiting).value?.length, budget.usedBytes], [0, 0]);
+  assert.deepEqual([(await waiting)?.length, budget.usedBytes], [0, 0]);
 });

@@ -4,13 +4,22 @@ import type { AnyCodec } from "../../protobuf/index.ts";
 import { BodyMemory } from "../body-memory.ts";
 import type { HttpRequest } from "../http-handler.ts";
 import { decodingLanes, jsonBytesPerMessageByte } from "../limits.ts";
-import { jsonValues } from "./json-values.ts";
+import { JsonValues } from "./json-values.ts";
 import { runInSlices } from "./response-text.ts";
 
 interface DecoderOptions {
   readonly clock: Clock;
   /** Largest request message, encoded. */
   readonly receiveBytesMax: number;
+}
+
+/** The encoded messages of a body. It reads no further than needed, and holds nothing between two messages. */
+export interface RequestMessages {
+  /**
+   * @returns undefined after the last message
+   * @throws {JsonError | StatusError | EtcdError}
+   */
+  next(): Promise<Buffer | undefined>;
 }
 
 /** Converts the JSON of requests to protobuf, a few at a time. */
@@ -25,27 +34,21 @@ export class RequestDecoder {
     this.#options = options;
   }
 
-  /**
-   * The encoded messages of a body. Reads no further than needed, and holds nothing between two messages.
-   * @throws {JsonError | StatusError | EtcdError}
-   */
-  async *messages(
-    request: Pick<HttpRequest, "body" | "memory" | "headers">,
-    codec: AnyCodec,
-  ): AsyncGenerator<Buffer, undefined> {
+  messages(request: Pick<HttpRequest, "body" | "memory" | "headers">, codec: AnyCodec): RequestMessages {
     const { clock, receiveBytesMax } = this.#options;
     const valueBytesMax = receiveBytesMax * jsonBytesPerMessageByte;
     const memory = new BodyMemory(request, valueBytesMax);
-    try {
-      for await (const value of jsonValues(request.body, { valueBytesMax, clock, memory })) {
-        const message = await this.#encode(codec, value);
-        memory.release();
-        yield message;
-      }
-      return undefined;
-    } finally {
-      memory.release();
-    }
+    const values = new JsonValues(request.body, { valueBytesMax, clock, memory });
+    return {
+      next: async () => {
+        try {
+          const value = await values.next();
+          return value && (await this.#encode(codec, value));
+        } finally {
+          memory.release();
+        }
+      },
+    };
   }
 
   #encode(codec: AnyCodec, value: Buffer): Promise<Buffer> {

@@ -1,7 +1,7 @@
 // Converts responses to JSON text, as fast as the client reads.
 import { type Clock, smallCallBytes } from "../../../platform/base/index.ts";
 import type { LocalResponse } from "../../grpc/index.ts";
-import { MessageWriter, writeMessage } from "../../json/index.ts";
+import { formatMessage, MessageWriter } from "../../json/index.ts";
 import type { AnyCodec } from "../../protobuf/index.ts";
 import { sliceMs } from "../limits.ts";
 import { streamText } from "../stream-text.ts";
@@ -17,14 +17,16 @@ export async function runInSlices<Result>(work: Generator<unknown, Result>, cloc
   }
 }
 
-/** The JSON of an encoded message, in pieces of about `pieceBytes`. */
-export function messageText(codec: AnyCodec, message: LocalResponse, clock: Clock): AsyncGenerator<string> {
-  const isSmall = Buffer.isBuffer(message) && message.length <= smallCallBytes;
-  return isSmall ? streamText(writeMessage(codec, message), clock) : largeText(codec, message, clock);
+/** The JSON of an encoded message, or undefined if it is too large to convert at once. */
+export function smallText(codec: AnyCodec, message: LocalResponse): string | undefined {
+  return Buffer.isBuffer(message) && message.length <= smallCallBytes ? formatMessage(codec, message) : undefined;
 }
 
-/** Yields to the event loop even before the first slice, because one write may wake a thousand watchers. */
-async function* largeText(codec: AnyCodec, message: LocalResponse, clock: Clock): AsyncGenerator<string> {
+/**
+ * The JSON of an encoded message, in pieces of about `pieceBytes`. It yields to the event loop even before the first
+ * slice, because one write may wake a thousand watchers.
+ */
+export async function* largeText(codec: AnyCodec, message: LocalResponse, clock: Clock): AsyncGenerator<string> {
   const writer = new MessageWriter(codec, message.length);
   for await (const slice of Buffer.isBuffer(message) ? [message] : message.slices) {
     await clock.yield();
