@@ -4,6 +4,7 @@ import { clusterRows } from "./cluster/rows.ts";
 import { everydayRows } from "./everyday/rows.ts";
 import { rows as lightLoadRows } from "./fleet/light-load.ts";
 import { rows as fleetRows } from "./fleet/rows.ts";
+import { rows as interfaceRows } from "./interfaces.ts";
 import { rows as manyKeysRows } from "./many-keys.ts";
 import { rows as proxyRows } from "./proxy.ts";
 import { rows as queueRows } from "./queues.ts";
@@ -18,6 +19,7 @@ import { rows as userRows } from "./users.ts";
 export const allRows: readonly Row[] = [
   everydayRows,
   memberRows,
+  interfaceRows,
   steadyRows,
   largeDatabaseRows,
   manyKeysRows,

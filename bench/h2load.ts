@@ -12,8 +12,11 @@ export interface H2load {
   readonly ports: readonly number[];
   /** @default false */
   readonly isTls?: boolean;
+  /** The message is then the plain body, instead of a gRPC message. @default false */
+  readonly isHttp1?: boolean;
   readonly path: string;
-  readonly message: Buffer;
+  /** Without one, the request is a GET. */
+  readonly message: Buffer | undefined;
   readonly requests: number;
   readonly connections: number;
   /** Concurrent requests over all connections. */
@@ -25,7 +28,8 @@ const execute = promisify(execFile);
 export async function runH2load(load: H2load): Promise<LoadResult> {
   const dir = mkdtempSync(join(tmpdir(), "etcd-bench-h2load-"));
   try {
-    writeFileSync(join(dir, "body"), withGrpcPrefix(load.message));
+    const { message, isHttp1 } = load;
+    if (message !== undefined) writeFileSync(join(dir, "body"), isHttp1 ? message : withGrpcPrefix(message));
     return mergeResults(await Promise.all(load.ports.map((port) => runOne(load, port, dir))));
   } finally {
     rmSync(dir, { recursive: true, force: true });
@@ -49,12 +53,8 @@ async function runOne(load: H2load, port: number, dir: string): Promise<Part> {
     `${load.connections / parts}`,
     "-m",
     `${load.concurrency / load.connections}`,
-    "-d",
-    join(dir, "body"),
-    "-H",
-    "content-type: application/grpc",
-    "-H",
-    "te: trailers",
+    ...(load.message === undefined ? [] : ["-d", join(dir, "body")]),
+    ...(load.isHttp1 ? ["--h1"] : ["-H", "content-type: application/grpc", "-H", "te: trailers"]),
     `--log-file=${log}`,
     `${load.isTls ? "https" : "http"}://127.0.0.1:${port}${load.path}`,
   ]);
