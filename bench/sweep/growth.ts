@@ -1,6 +1,6 @@
 export interface Cost {
   /** Infinity after a timeout. */
-  readonly cpuMs: number;
+  readonly ms: number;
   readonly resultSize: number;
 }
 
@@ -11,6 +11,6 @@ const noiseMs = 50;
 
 /** Whether the cost grows faster than the result. */
 export function outgrowsResult(small: Cost, large: Cost): boolean {
-  if (!Number.isFinite(small.cpuMs + large.cpuMs)) return true;
-  return large.cpuMs > (toleranceFactor * small.cpuMs * large.resultSize) / small.resultSize + noiseMs;
+  if (!Number.isFinite(small.ms + large.ms)) return true;
+  return large.ms > (toleranceFactor * small.ms * large.resultSize) / small.resultSize + noiseMs;
 }

@@ -13,12 +13,23 @@ const all = toRange(sharedPrefix);
 const descending = { sortOrder: SortOrder.DESCEND };
 const startRevision = 2n;
 
-export type Pattern = (session: Session) => Promise<number>;
+/** Returns undefined if the subject has nothing comparable. */
+export type Pattern = (session: Session) => Promise<number | undefined>;
 
-async function repeat(times: number, work: (n: number) => Promise<number>): Promise<number> {
+export async function repeat(times: number, work: (n: number) => Promise<number>): Promise<number> {
   let size = 0;
   for (let n = 0; n < times; n++) size += await work(n);
   return size;
+}
+
+/** Like `repeat`, with 50 at a time. */
+export async function repeatInLanes(times: number, work: (n: number) => Promise<unknown>): Promise<number> {
+  let next = 0;
+  const runLane = async (): Promise<void> => {
+    while (next < times) await work(next++);
+  };
+  await Promise.all(Array.from({ length: 50 }, runLane));
+  return times;
 }
 
 /** Repeats a request for the shared keys, and more often if it has a limit. */

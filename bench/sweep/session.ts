@@ -3,12 +3,14 @@ import { randomBytes } from "node:crypto";
 import { prefixEnd } from "../../src/platform/base/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "../../test/support/etcd-client.ts";
+import { options } from "../options.ts";
+import type { ServerKind } from "../servers.ts";
 
 const { PutRequest, RangeRequest, RequestOp, WatchCreateRequest, WatchRequest } = etcdserverpb;
 const KV = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
 
-export const patternTimeoutMs = 20_000;
+export const patternTimeoutMs: number = 20_000 * Math.max(1, options.scale);
 export const directories = 500;
 export const value: Buffer = randomBytes(200);
 
@@ -25,25 +27,56 @@ export function toRange(prefix: string): { key: Buffer; rangeEnd: Buffer } {
   return { key: Buffer.from(prefix), rangeEnd: prefixEnd(Buffer.from(prefix)) };
 }
 
+export interface Subject {
+  readonly title: string;
+  readonly kind: ServerKind;
+  /** The path of `etcd`. Its tools are beside it. */
+  readonly program: string;
+}
+
 interface SessionOptions {
+  readonly subject: Subject;
   readonly port: number;
   readonly keys: number;
   /** The token of a user who is not root, and that of root. They are empty without authentication. */
   readonly metadata: Readonly<Record<"user" | "root", Readonly<Record<string, string>>>>;
+  /** Reads the clock whose difference is the pattern's cost. */
+  readMs(): number;
 }
 
 /** One pattern's connection. Its calls share a deadline. */
 export class Session implements Disposable {
   /** The number of keys that the patterns share. Key n has revision n + 2, roughly. */
   readonly keys: number;
+  readonly subject: Subject;
+  readonly endpoint: string;
+  readonly metadata: SessionOptions["metadata"];
   readonly #client: EtcdClient;
-  readonly #metadata: SessionOptions["metadata"];
+  readonly #readMs: () => number;
+  #startMs: number;
   readonly #deadlineMs = performance.now() + patternTimeoutMs;
 
-  constructor({ port, keys, metadata }: SessionOptions) {
+  constructor({ subject, port, keys, metadata, readMs }: SessionOptions) {
     this.keys = keys;
-    this.#client = new EtcdClient(`127.0.0.1:${port}`);
-    this.#metadata = metadata;
+    this.subject = subject;
+    this.endpoint = `127.0.0.1:${port}`;
+    this.metadata = metadata;
+    this.#client = new EtcdClient(this.endpoint);
+    this.#readMs = readMs;
+    this.#startMs = readMs();
+  }
+
+  get hasUsers(): boolean {
+    return this.metadata.root.token !== undefined;
+  }
+
+  get costMs(): number {
+    return this.#readMs() - this.#startMs;
+  }
+
+  /** Excludes the work so far from the cost. */
+  endSetup(): void {
+    this.#startMs = this.#readMs();
   }
 
   get leftMs(): number {
@@ -51,7 +84,7 @@ export class Session implements Disposable {
   }
 
   call<Request, Response>(method: MethodDescriptor<Request, Response>, fields: Partial<Request>): Promise<Response> {
-    const metadata = this.#metadata[method.path.includes("Maintenance") ? "root" : "user"];
+    const metadata = this.metadata[method.path.includes("Maintenance") ? "root" : "user"];
     return this.#client.request(method, method.request.create(fields), { metadata, withinMs: this.leftMs });
   }
 
@@ -78,7 +111,7 @@ export class Session implements Disposable {
 
   /** Creates the watches on one stream, and waits for this many events. Returns their number. */
   async watch(watches: readonly Partial<etcdserverpb.WatchCreateRequest>[], events: number): Promise<number> {
-    const stream = this.#client.stream(Watch, { metadata: this.#metadata.user, withinMs: this.leftMs });
+    const stream = this.#client.stream(Watch, { metadata: this.metadata.user, withinMs: this.leftMs });
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     let received = 0;
     stream.on("error", reject);
