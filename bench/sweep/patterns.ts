@@ -112,6 +112,18 @@ export const patterns: Readonly<Record<string, Pattern>> = {
     assert.equal(prevKvs.length, count);
     return count;
   },
+  async "pages of deleted keys"(session) {
+    const count = await session.fill("bench/paged/");
+    const { header } = await session.call(KV.DeleteRange, toRange("bench/paged/"));
+    session.endSetup();
+    const request = { ...toRange("bench/paged/"), limit: 500n, revision: BigInt(header!.revision - 1) };
+    for (let read = 0; read < count; read += 500) {
+      const { kvs, count: left } = await session.call(KV.Range, request);
+      assert.equal(left, count - read);
+      request.key = Buffer.from(`${kvs.at(-1)!.key}\0`);
+    }
+    return count;
+  },
   async "fill and revoke a lease"(session) {
     const { id } = await session.call(Lease.LeaseGrant, { ttl: 600n });
     const count = await session.fill("bench/leased/", id);

@@ -96,7 +96,7 @@ interface LeafSlots {
 
 interface Visitor {
   /** Whether to leave out everything below the node. `isWhole` means that all of it is in the range. */
-  skips(node: NodeId, isWhole: boolean): boolean;
+  skips(node: NodeId, isWhole: boolean, level: number): boolean;
   visit(slots: LeafSlots): void;
 }
 
@@ -120,7 +120,7 @@ function visitPart(tree: KeyTree, { node, level, low, high }: Part, visitor: Vis
     const child = tree.child(node, at);
     const childLow = at === first ? low : undefined;
     const childHigh = at === last ? high : undefined;
-    if (visitor.skips(child, childLow === undefined && childHigh === undefined)) continue;
+    if (visitor.skips(child, childLow === undefined && childHigh === undefined, level - 1)) continue;
     visitPart(tree, { node: child, level: level - 1, low: childLow, high: childHigh }, visitor);
   }
 }
@@ -133,23 +133,45 @@ export interface Counted {
   readonly isAlive: (number: number) => boolean;
 }
 
-export function countAlive(tree: KeyTree, range: KeyBounds, { revision, isAlive }: Counted): number {
+export function countAlive(tree: KeyTree, range: KeyBounds, counted: Counted): number {
   let alive = 0;
+  let past: Map<NodeId, number> | undefined;
   visitRange(tree, range, {
-    skips(node, isWhole) {
-      if (!isWhole || tree.newestIn(node) > revision) return false;
-      alive += tree.aliveIn(node);
+    skips(node, isWhole, level) {
+      if (!isWhole) return false;
+      if (tree.newestIn(node) <= counted.revision) alive += tree.aliveIn(node);
+      else {
+        past ??= tree.pastCounts.at(counted.revision);
+        if (!past.has(node)) past.set(node, countNode(tree, { node, level }, counted));
+        alive += past.get(node)!;
+      }
       return true;
     },
-    visit({ leaf, first, end }) {
-      const isNow = tree.newestIn(leaf) <= revision;
-      for (let slot = first; slot < end; slot++) {
-        const number = tree.number(leaf, slot);
-        if (isNow) alive += number & aliveMark;
-        else if (isAlive(number)) alive++;
-      }
+    visit(slots) {
+      alive += countSlots(tree, slots, counted);
     },
   });
+  return alive;
+}
+
+function countNode(tree: KeyTree, { node, level }: Pick<Part, "node" | "level">, counted: Counted): number {
+  if (tree.newestIn(node) <= counted.revision) return tree.aliveIn(node);
+  if (level === 0) return countSlots(tree, { leaf: node, first: 0, end: tree.count(node) }, counted);
+  let alive = 0;
+  for (let at = tree.count(node); at >= 0; at--) {
+    alive += countNode(tree, { node: tree.child(node, at), level: level - 1 }, counted);
+  }
+  return alive;
+}
+
+function countSlots(tree: KeyTree, { leaf, first, end }: LeafSlots, { revision, isAlive }: Counted): number {
+  const isNow = tree.newestIn(leaf) <= revision;
+  let alive = 0;
+  for (let slot = first; slot < end; slot++) {
+    const number = tree.number(leaf, slot);
+    if (isNow) alive += number & aliveMark;
+    else if (isAlive(number)) alive++;
+  }
   return alive;
 }
 

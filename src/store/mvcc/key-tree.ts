@@ -1,5 +1,6 @@
 import { isBelow, KeyNodes, SearchKey, sharedBytes } from "./key-nodes.ts";
 import type { NodeId } from "./node-memory.ts";
+import { PastCounts } from "./past-counts.ts";
 
 // A B+ tree of keys in byte order, with a number each. Its leaves are linked. An inner node has a separator between two
 // children: keys from the separator on are in the second one. The first words of a node belong to the tree:
@@ -32,6 +33,7 @@ const mergedShare = 0.625;
 export type TreePath = readonly number[];
 
 export class KeyTree {
+  readonly pastCounts: PastCounts = new PastCounts();
   readonly #nodes: KeyNodes;
   readonly #nodeBytes: number;
   #root: NodeId;
@@ -287,6 +289,7 @@ export class KeyTree {
     }
     if (level === 0) this.#moveKeys(node, at, right);
     else this.#moveChildren(node, at, right);
+    this.pastCounts.forget(node);
     for (const half of [node, right]) this.#sum(half, level);
   }
 
@@ -388,6 +391,7 @@ export class KeyTree {
 
   /** After a removal: removes empty nodes on the path and merges sparse ones. */
   #rebalance(): void {
+    this.pastCounts.clear();
     for (let level = 0; level < this.#height; level++) {
       const node = this.#path[level]!;
       const isEmpty = level === 0 ? this.count(node) === 0 : this.#nodes.memory.word(node, firstChildAt) < 0;
