@@ -36,6 +36,8 @@ export function eventJson({ action, node, previous }: V2Event, root: string): st
   return `{"action":"${action}","node":${nodeJson(node, root)}${before}}`;
 }
 
+/** Characters that either language may escape. */
+const escaped = /[^ !#-%'-;=?-[\]-~]/;
 /** Characters that Go encodes differently from JavaScript. */
 const special = /[<>&\u2028\u2029\ufffd]|\\[bf]/;
 
@@ -44,33 +46,31 @@ const special = /[<>&\u2028\u2029\ufffd]|\\[bf]/;
  * `\ufffd`.
  */
 export function encodeJsonString(text: string): string {
+  if (!escaped.test(text)) return `"${text}"`;
   const json = JSON.stringify(text);
   return special.test(json) ? goJsonString(text).replaceAll("\ufffd", "\\ufffd") : json;
 }
 
-function nodeJson(node: NodeView, root: string): string {
-  return `{${[...fieldsBeforeNodes(node, root), ...fieldsAfterNodes(node)].join(",")}}`;
+export function nodeJson(node: NodeView, root: string): string {
+  return `{${(fieldsBeforeNodes(node, root) + fieldsAfterNodes(node)).slice(1)}}`;
 }
 
-/** The fields before the list of children. */
-export function fieldsBeforeNodes(node: NodeView, root: string): string[] {
+/** The fields before the list of children, each after a comma. */
+export function fieldsBeforeNodes(node: NodeView, root: string): string {
   const { key, value, isDirectory, expiresNs, ttlSeconds } = node;
   const shown = key.startsWith(root) ? key.slice(root.length) : key;
-  const fields: string[] = [];
-  if (shown !== "") fields.push(`"key":${encodeJsonString(shown)}`);
-  if (value !== undefined) fields.push(`"value":${encodeJsonString(value)}`);
-  if (isDirectory) fields.push('"dir":true');
-  if (expiresNs !== undefined) fields.push(`"expiration":"${formatTime(expiresNs)}"`);
-  if (ttlSeconds) fields.push(`"ttl":${ttlSeconds}`);
+  let fields = shown === "" ? "" : `,"key":${encodeJsonString(shown)}`;
+  if (value !== undefined) fields += `,"value":${encodeJsonString(value)}`;
+  if (isDirectory) fields += ',"dir":true';
+  if (expiresNs !== undefined) fields += `,"expiration":"${formatTime(expiresNs)}"`;
+  if (ttlSeconds) fields += `,"ttl":${ttlSeconds}`;
   return fields;
 }
 
-/** The fields after the list of children. Built-in directories have none. */
-export function fieldsAfterNodes({ modifiedIndex, createdIndex }: NodeView): string[] {
-  const fields: string[] = [];
-  if (modifiedIndex > 0) fields.push(`"modifiedIndex":${modifiedIndex}`);
-  if (createdIndex > 0) fields.push(`"createdIndex":${createdIndex}`);
-  return fields;
+/** The fields after the list of children, each after a comma. Built-in directories have none. */
+export function fieldsAfterNodes({ modifiedIndex, createdIndex }: NodeView): string {
+  const modified = modifiedIndex > 0 ? `,"modifiedIndex":${modifiedIndex}` : "";
+  return createdIndex > 0 ? `${modified},"createdIndex":${createdIndex}` : modified;
 }
 
 const nsPerMs = 1_000_000n;
@@ -81,12 +81,23 @@ export function unixNs(clock: Pick<Clock, "wallMs">): bigint {
 }
 const nsPerSecond = 1_000_000_000n;
 
+const secondsPerDay = 86_400;
+/** Formatting a date is slow, and the nodes of a listing mostly expire on the same day. */
+let lastDay = { day: Number.NaN, text: "" };
+const twoDigits = Array.from({ length: 60 }, (_, n) => String(n).padStart(2, "0"));
+
 /** As Go writes a time in UTC: 2026-12-22T16:42:00.55769554Z. */
 export function formatTime(ns: bigint): string {
-  const fraction = ((ns % nsPerSecond) + nsPerSecond) % nsPerSecond;
-  const seconds = new Date(Number((ns - fraction) / nsPerMs)).toISOString().slice(0, 19);
-  const digits = fraction.toString().padStart(9, "0").replace(/0+$/, "");
-  return digits === "" ? `${seconds}Z` : `${seconds}.${digits}Z`;
+  const rest = Number(ns % nsPerSecond);
+  const seconds = Number(ns / nsPerSecond) - (rest < 0 ? 1 : 0);
+  const day = Math.floor(seconds / secondsPerDay);
+  if (day !== lastDay.day) lastDay = { day, text: new Date(day * secondsPerDay * 1_000).toISOString().slice(0, 11) };
+  const ofDay = seconds - day * secondsPerDay;
+  const time = `${twoDigits[Math.floor(ofDay / 3_600)]}:${twoDigits[Math.floor(ofDay / 60) % 60]}:${twoDigits[ofDay % 60]}`;
+  let [fraction, digits] = [rest < 0 ? rest + 1e9 : rest, 9];
+  if (fraction === 0) return `${lastDay.text}${time}Z`;
+  for (; fraction % 10 === 0; digits--) fraction /= 10;
+  return `${lastDay.text}${time}.${String(fraction).padStart(digits, "0")}Z`;
 }
 
 /** The inverse of `formatTime`; undefined for Go's zero time, which means never. */

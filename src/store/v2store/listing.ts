@@ -1,7 +1,7 @@
 // This file encodes a node and its descendants as JSON, in pieces, so that a large listing can be interrupted.
-import { fieldsAfterNodes, fieldsBeforeNodes, type NodeView, secondsUntil } from "./event.ts";
+import { fieldsAfterNodes, fieldsBeforeNodes, type NodeView, nodeJson, secondsUntil } from "./event.ts";
 import { nodesPerTick } from "./limits.ts";
-import { childPath, compareText, isHiddenName } from "./paths.ts";
+import { childPath, isHiddenName, toSortKey } from "./paths.ts";
 import type { TreeNode } from "./tree.ts";
 
 export function toNodeView(key: string, node: TreeNode, nowNs: bigint): NodeView {
@@ -26,66 +26,59 @@ export interface ListingOptions {
   readonly nowNs: bigint;
 }
 
+interface Child {
+  readonly name: string;
+  readonly sortKey: string;
+  readonly node: TreeNode;
+}
+
 /** A directory whose nodes are being written. */
 interface Open {
-  readonly path: string;
   readonly view: NodeView;
-  readonly children: Iterator<readonly [string, TreeNode]>;
+  readonly children: Iterator<Child>;
   hasAny: boolean;
 }
 
 /** Yields a piece of text for each node, or "" to let others run. Hidden nodes below the first one are omitted. */
 export function* listingJson(path: string, node: TreeNode, options: ListingOptions): Generator<string> {
-  const { isRecursive, root, nowNs } = options;
+  const { isRecursive, isSorted, root, nowNs } = options;
   const stack: Open[] = [];
-  let text = "";
-  const begin = function* (key: string, of: TreeNode): Generator<string> {
-    const view = toNodeView(key, of, nowNs);
-    const fields = fieldsBeforeNodes(view, root);
-    const isListed = of.children !== undefined && (isRecursive || stack.length === 0);
-    if (!isListed) {
-      text += `{${[...fields, ...fieldsAfterNodes(view)].join(",")}}`;
-      return;
+  for (let text = ""; ;) {
+    const view = toNodeView(path, node, nowNs);
+    if (node.children !== undefined && (isRecursive || stack.length === 0)) {
+      text += `{${fieldsBeforeNodes(view, root).slice(1)}`;
+      const visible = visibleChildren(node);
+      stack.push({ view, children: isSorted ? yield* inOrder(visible) : visible, hasAny: false });
+    } else text += nodeJson(view, root);
+    for (;;) {
+      yield text;
+      const open = stack.at(-1);
+      if (open === undefined) return;
+      const { done, value } = open.children.next();
+      if (done) {
+        stack.pop();
+        text = `${open.hasAny ? "]" : ""}${fieldsAfterNodes(open.view)}}`;
+        continue;
+      }
+      text = open.hasAny ? "," : ',"nodes":[';
+      open.hasAny = true;
+      path = childPath(open.view.key, value.name);
+      node = value.node;
+      break;
     }
-    text += `{${fields.join(",")}`;
-    const children = yield* listChildren(of, options);
-    stack.push({ path: key, view, children, hasAny: false });
-  };
-  yield* begin(path, node);
-  for (let open = stack.at(-1); open !== undefined; open = stack.at(-1)) {
-    yield text;
-    text = "";
-    const { done, value } = open.children.next();
-    if (done) {
-      stack.pop();
-      const after = fieldsAfterNodes(open.view).map((field) => `,${field}`);
-      text += `${open.hasAny ? "]" : ""}${after.join("")}}`;
-      continue;
-    }
-    text += open.hasAny ? "," : ',"nodes":[';
-    open.hasAny = true;
-    yield* begin(childPath(open.path, value[0]), value[1]);
   }
-  yield text;
 }
 
-type Children = Iterator<readonly [string, TreeNode]>;
-
-function* listChildren(node: TreeNode, { isSorted }: ListingOptions): Generator<string, Children> {
-  const visible = visibleChildren(node);
-  return isSorted ? yield* inOrder(visible) : visible;
-}
-
-function* visibleChildren({ children }: TreeNode): Generator<readonly [string, TreeNode]> {
-  for (const child of children!.entries()) if (!isHiddenName(child[0])) yield child;
+function* visibleChildren({ children }: TreeNode): Generator<Child> {
+  for (const [name, node] of children!.entries()) {
+    if (!isHiddenName(name)) yield { name, sortKey: toSortKey(name), node };
+  }
 }
 
 /** Sorts runs that fit into one tick, then merges them pairwise. */
-function* inOrder(
-  children: Iterable<readonly [string, TreeNode]>,
-): Generator<string, IterableIterator<readonly [string, TreeNode]>> {
-  let runs: (readonly [string, TreeNode])[][] = [];
-  let run: (readonly [string, TreeNode])[] = [];
+function* inOrder(children: Iterable<Child>): Generator<string, Iterator<Child>> {
+  let runs: Child[][] = [];
+  let run: Child[] = [];
   for (const child of children) {
     run.push(child);
     if (run.length < nodesPerTick) continue;
@@ -95,7 +88,7 @@ function* inOrder(
   }
   runs.push(run.sort(byName));
   while (runs.length > 1) {
-    const merged: (readonly [string, TreeNode])[][] = [];
+    const merged: Child[][] = [];
     for (let at = 0; at < runs.length; at += 2) {
       merged.push(yield* merge(runs[at]!, runs[at + 1] ?? []));
     }
@@ -104,21 +97,19 @@ function* inOrder(
   return runs[0]!.values();
 }
 
-function* merge(
-  a: readonly (readonly [string, TreeNode])[],
-  b: readonly (readonly [string, TreeNode])[],
-): Generator<string, (readonly [string, TreeNode])[]> {
-  const merged: (readonly [string, TreeNode])[] = [];
+function* merge(a: readonly Child[], b: readonly Child[]): Generator<string, Child[]> {
+  const merged: Child[] = [];
   let inA = 0;
   let inB = 0;
   while (inA < a.length || inB < b.length) {
-    const isFromA = inB >= b.length || (inA < a.length && byName(a[inA]!, b[inB]!) <= 0);
+    const isFromA = inB >= b.length || (inA < a.length && byName(a[inA]!, b[inB]!) < 0);
     merged.push(isFromA ? a[inA++]! : b[inB++]!);
     if (merged.length % nodesPerTick === 0) yield "";
   }
   return merged;
 }
 
-function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
-  return compareText(a, b);
+/** The names in a directory are distinct. */
+function byName(a: Child, b: Child): number {
+  return a.sortKey < b.sortKey ? -1 : 1;
 }

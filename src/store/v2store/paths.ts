@@ -36,17 +36,19 @@ export function isBelow(directory: string, path: string): boolean {
   return path.startsWith(directory === "/" ? "/" : `${directory}/`) && path !== directory;
 }
 
+const highUnit = /[\ud800-\uffff]/;
+
+/** Returns a string whose order by `<` is the byte order of the text in UTF-8. */
+export function toSortKey(text: string): string {
+  if (!highUnit.test(text)) return text;
+  // Surrogates encode code points above all others.
+  return text.replace(new RegExp(highUnit, "g"), (unit) => {
+    const code = unit.charCodeAt(0);
+    return String.fromCharCode(code < 0xe000 ? code + 0x2000 : code - 0x800);
+  });
+}
+
 /** Compares strings by code point, which equals the byte order of their UTF-8 encodings. */
 export function compareText(a: string, b: string): number {
-  const length = Math.min(a.length, b.length);
-  for (let at = 0; at < length; at++) {
-    const one = a.charCodeAt(at);
-    const other = b.charCodeAt(at);
-    if (one === other) continue;
-    // Surrogates encode code points above all others.
-    const isOneHigh = one >= 0xd800 && one < 0xe000;
-    const isOtherHigh = other >= 0xd800 && other < 0xe000;
-    return isOneHigh === isOtherHigh ? one - other : isOneHigh ? 1 : -1;
-  }
-  return a.length - b.length;
+  return a === b ? 0 : toSortKey(a) < toSortKey(b) ? -1 : 1;
 }
