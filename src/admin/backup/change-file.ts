@@ -79,7 +79,12 @@ export function decodeFrame({ kind, body }: RawFrame): ChangeFrame {
     case "changes":
     case "late changes": {
       const { events } = etcdserverpb.WatchResponse.decode(body.subarray(8));
-      return { kind: "changes", atMs: Number(number(0)), isLate: kind === "late changes", events };
+      return {
+        kind: "changes",
+        atMs: body.readUInt32BE(0) * 2 ** 32 + body.readUInt32BE(4),
+        isLate: kind === "late changes",
+        events,
+      };
     }
     case "quiet":
       return { kind, atMs: Number(number(0)) };
@@ -96,43 +101,52 @@ interface FoundFrame {
 
 /** Yields frames in order, and stops at the first incomplete or damaged one. */
 export async function* readFrames(path: string): AsyncGenerator<FoundFrame> {
+  for await (const block of readBlocks(path)) for (const raw of block) yield { frame: decodeFrame(raw), end: raw.end };
+}
+
+/**
+ * Like `readFrames`, without decoding, and with all frames of a read at once. A day can have a million frames, and an
+ * asynchronous step for each costs more than its decoding.
+ */
+export async function* readBlocks(path: string): AsyncGenerator<readonly RawFrame[]> {
   const file = await openTrusted(path);
   try {
-    yield* readOpenFrames(file);
+    yield* readOpenBlocks(file);
   } finally {
     await file.close();
   }
 }
 
-/** Like `readFrames`; the file stays open. */
-export async function* readOpenFrames(file: FileHandle): AsyncGenerator<FoundFrame> {
-  for await (const raw of readRawFrames(file)) yield { frame: decodeFrame(raw), end: raw.end };
-}
-
-/** Like `readOpenFrames`, without decoding. */
-export async function* readRawFrames(file: FileHandle): AsyncGenerator<RawFrame> {
-  let bytes: Buffer = Buffer.alloc(0);
-  for (let at = 0; ;) {
-    const wanted = bytes.length < headBytes ? headBytes : headBytes + bytes.readUInt32BE(0);
-    if (wanted > headBytes + frameBytesMax) return;
-    if (bytes.length < wanted) {
-      const more = await readAt(file, at + bytes.length, Math.max(readBlockBytes, wanted));
-      if (more.length === 0) return;
-      bytes = Buffer.concat([bytes, more]);
-      continue;
+/** Like `readBlocks`; the file stays open. */
+export async function* readOpenBlocks(file: FileHandle): AsyncGenerator<readonly RawFrame[]> {
+  for (let position = 0, wanted = headBytes; wanted <= headBytes + frameBytesMax;) {
+    const bytes = await readAt(file, position, Math.max(readBlockBytes, wanted));
+    if (bytes.length < wanted) return;
+    const frames: RawFrame[] = [];
+    let at = 0;
+    for (;;) {
+      wanted = headBytes + (bytes.length - at < headBytes ? 0 : bytes.readUInt32BE(at));
+      const [start, end] = [at + headBytes, at + wanted];
+      if (end > bytes.length) break;
+      const kind = start === end ? undefined : kinds[bytes[start]!];
+      if (kind === undefined || crc32c(0, bytes, start, end) !== bytes.readUInt32BE(at + 4)) return yield frames;
+      frames.push({ kind, body: bytes.subarray(start + 1, end), end: position + end });
+      at = end;
     }
-    const content = bytes.subarray(headBytes, wanted);
-    const kind = kinds[content[0] ?? kinds.length];
-    if (crc32c(0, content) !== bytes.readUInt32BE(4) || kind === undefined) return;
-    at += wanted;
-    yield { kind, body: content.subarray(1), end: at };
-    bytes = bytes.subarray(wanted);
+    yield frames;
+    position += at;
   }
 }
 
+/** Returns fewer bytes only at the end of the file. */
 async function readAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
-  const { bytesRead, buffer } = await file.read(Buffer.alloc(length), 0, length, position);
-  return buffer.subarray(0, bytesRead);
+  const bytes = Buffer.allocUnsafe(length);
+  for (let at = 0; at < length;) {
+    const { bytesRead } = await file.read(bytes, at, length - at, position + at);
+    if (bytesRead === 0) return bytes.subarray(0, at);
+    at += bytesRead;
+  }
+  return bytes;
 }
 
 /** Appends frames to a file. */

@@ -6,8 +6,7 @@
 // <from> and <to> are positions, `<offset>-<checksum>`. A file may be continued in two ways: after a crash has cut off
 // its end, or by two machines. The checksum keeps those apart, so the names alone say which pieces fit together.
 import { crc32c } from "../../platform/base/index.ts";
-import { openTrusted } from "../../platform/host/index.ts";
-import { decodeFrame, parseChangeFileName, type RawFrame, readRawFrames } from "./change-file.ts";
+import { decodeFrame, parseChangeFileName, type RawFrame, readBlocks } from "./change-file.ts";
 
 export interface Piece {
   /** The name of the piece in the copy store. */
@@ -78,17 +77,14 @@ export async function findNextPiece(
   const offsets = new Set([...ends.keys()].map(parseOffset));
   let [from, end, checksum] = [start, 0, 0];
   let lastChanges: RawFrame | undefined;
-  const handle = await openTrusted(path);
-  try {
-    for await (const frame of readRawFrames(handle)) {
+  for await (const block of readBlocks(path)) {
+    for (const frame of block) {
       // The checksum appears in the name, which is not encrypted. To reveal nothing about keys and values, it covers
       // only the time or ID in the first 8 bytes of each frame.
       [end, checksum] = [frame.end, crc32c(checksum, frame.body, 0, 8)];
       if (offsets.has(end) && ends.has(formatPosition(end, checksum))) from = formatPosition(end, checksum);
       if (frame.kind === "changes" || frame.kind === "late changes") lastChanges = frame;
     }
-  } finally {
-    await handle.close();
   }
   const to = formatPosition(end, checksum);
   if (to === from) return undefined;

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
-import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, mkdtemp, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { mvccpb } from "../../wire/protobuf/index.ts";
 import { createBackupEntry } from "./backup-directory.ts";
 import { backupStem, type ChangeFrame, ChangeWriter, changeFilePath, readFrames } from "./change-file.ts";
-import { choosePoint, type RestoreTarget } from "./recorded.ts";
+import { readBlockBytes } from "./limits.ts";
+import { choosePoint, listChangeFiles, type RestoreTarget } from "./recorded.ts";
 import { findResumePosition } from "./resume-position.ts";
 import { writeClusterState } from "./state-files.ts";
 
@@ -270,4 +271,37 @@ test("after a new backup, the recorder reads only the files from that backup's r
     events.map(({ kv }) => kv!.modRevision),
     [22, 23, 24],
   );
+});
+
+test("frames are read whole wherever a block ends, and a truncated one is left out", async (t) => {
+  const quiet: ChangeFrame = { kind: "quiet", atMs: noon };
+  // The block ends inside the large frame, and then at each byte of the next one.
+  for (let shortBy = 52; shortBy < 74; shortBy++) {
+    const kv = mvccpb.KeyValue.create({ value: Buffer.alloc(readBlockBytes - shortBy, 1), modRevision: 11 });
+    const large: ChangeFrame = { kind: "changes", atMs: noon, isLate: false, events: [mvccpb.Event.create({ kv })] };
+    const frames = [large, quiet, quiet];
+    const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames });
+    const path = join(directory, (await listChangeFiles(directory))[0]!.name);
+    const found = await Array.fromAsync(readFrames(path));
+    assert.deepEqual(
+      found.slice(1).map(({ frame }) => frame),
+      frames,
+    );
+    await truncate(path, found[2]!.end + (shortBy % 17));
+    assert.deepEqual(
+      await Array.fromAsync(readFrames(path), ({ end }) => end),
+      found.slice(0, 3).map(({ end }) => end),
+    );
+  }
+});
+
+test("a point has exactly the revisions up to it, although a gap follows", async (t) => {
+  const revisions = Array.from({ length: 200 }, (_, n) => 11 + n);
+  const frames = [...revisions, 300].map((revision) => changes(seconds(revision), [revision]));
+  const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames });
+  for (const revision of [11, 74, 75, 210]) {
+    const { point } = await choosePoint(directory, { kind: "revision", revision });
+    const replayed = (await Array.fromAsync(point.changes())).flat().map((recorded) => recorded.revision);
+    assert.deepEqual(replayed, revisions.slice(0, revision - 10));
+  }
 });

@@ -9,14 +9,19 @@ import {
   backupStem,
   type ChangeFileName,
   type ChangeFrame,
+  decodeFrame,
   parseChangeFileName,
-  readFrames,
-  readOpenFrames,
+  type RawFrame,
+  readBlocks,
+  readOpenBlocks,
 } from "./change-file.ts";
 import { findBases, findEnd, findRivals, type History, splitAtRecentRestore, splitHistories } from "./histories.ts";
 import { clockErrorMsMax } from "./limits.ts";
 import { findRevisionAt, formatGap, formatTime, selectTimeWindow } from "./revision-at-time.ts";
 import { readClusterState } from "./state-files.ts";
+
+/** A small batch is replayed before the garbage collector would have to copy it. */
+const revisionsPerBatch = 64;
 
 /** Lists the change files, ordered by backup and then by first revision. */
 export async function listChangeFiles(directory: string): Promise<ChangeFileName[]> {
@@ -71,23 +76,34 @@ async function listFilesAfter(directory: string, backup: Base): Promise<string[]
 
 /**
  * Yields everything that was recorded after the backup, including what is in the change files of later backups.
+ * Each block is decoded as it is iterated, and must be finished before the next one.
  * @throws {Error} that names the missing revisions, if the recording has a gap
  */
 async function* progressAfter(
   directory: string,
   backup: Backup,
   { onLease, opened }: ProgressOptions = {},
-): AsyncGenerator<Progress> {
+): AsyncGenerator<Iterable<Progress>> {
   let last = backup.revision;
   let lastMs: number | undefined;
   let clusterId: bigint | undefined;
   let isReached = false;
+  let isOtherCluster = false;
   for (const path of opened?.keys() ?? (await listFilesAfter(directory, backup))) {
     const file = opened?.get(path);
-    for await (const { frame } of file === undefined ? readFrames(path) : readOpenFrames(file)) {
+    for await (const block of file === undefined ? readBlocks(path) : readOpenBlocks(file)) {
+      yield decodeBlock(block);
+      if (isOtherCluster) return;
+    }
+  }
+
+  function* decodeBlock(block: readonly RawFrame[]): Generator<Progress> {
+    for (const raw of block) {
+      const frame = decodeFrame(raw);
       if (frame.kind === "begin") {
         clusterId ??= frame.clusterId;
-        if (frame.clusterId !== clusterId) return;
+        isOtherCluster = frame.clusterId !== clusterId;
+        if (isOtherCluster) return;
         isReached ||= frame.after >= backup.revision;
         continue;
       }
@@ -230,9 +246,11 @@ async function findLastRecorded(
   onReached?: (reached: Reached) => void,
 ): Promise<Reached> {
   let reached: Reached = { revision: backup.revision, atMs: undefined };
-  for await (const { revisions, atMs } of progressAfter(directory, backup)) {
-    reached = { revision: revisions.at(-1)?.revision ?? reached.revision, atMs };
-    onReached?.(reached);
+  for await (const block of progressAfter(directory, backup)) {
+    for (const { revisions, atMs } of block) {
+      reached = { revision: revisions.at(-1)?.revision ?? reached.revision, atMs };
+      onReached?.(reached);
+    }
   }
   return reached;
 }
@@ -258,10 +276,11 @@ async function atRevision(directory: string, backups: readonly Backup[], revisio
 async function replayTo(directory: string, backup: Backup, revision: number): Promise<ChosenPoint> {
   if (backup.revision === revision) return chosen(directory, backup, { revision, atMs: undefined });
   let last = backup.revision;
-  for await (const { revisions, atMs, isLate } of progressAfter(directory, backup)) {
-    last = revisions.at(-1)?.revision ?? last;
-    if (last < revision) continue;
-    return chosen(directory, backup, { revision, atMs: isLate ? undefined : atMs });
+  for await (const block of progressAfter(directory, backup)) {
+    for (const { revisions, atMs, isLate } of block) {
+      last = revisions.at(-1)?.revision ?? last;
+      if (last >= revision) return chosen(directory, backup, { revision, atMs: isLate ? undefined : atMs });
+    }
   }
   throw new Error(
     `revision ${revision} is not in the backups: after the backup of ${formatTime(backup.takenAtMs)} at revision ${backup.revision}, ${last === backup.revision ? "nothing was recorded" : `changes are recorded up to revision ${last}`}`,
@@ -332,12 +351,16 @@ function chosen(directory: string, backup: Backup, { revision, atMs }: Reached):
       const onLease = ({ id, term }: { readonly id: bigint; readonly term: bigint }): void => {
         terms.set(id, term);
       };
-      for await (const { revisions } of progressAfter(directory, backup, { onLease, opened })) {
-        for (const recorded of revisions) {
-          if (recorded.revision > revision) return;
-          yield recorded;
-          if (recorded.revision === revision) return;
+      for await (const block of progressAfter(directory, backup, { onLease, opened })) {
+        const taken: RecordedRevision[] = [];
+        for (const { revisions } of block) {
+          for (const recorded of revisions) {
+            if (recorded.revision <= revision) taken.push(recorded);
+            if (recorded.revision >= revision) return yield taken;
+          }
+          if (taken.length >= revisionsPerBatch) yield taken.splice(0);
         }
+        yield taken;
       }
       throw new Error(`revision ${revision} is no longer recorded`);
     },

@@ -3,7 +3,7 @@
 // a candidate, and an ambiguous result is an error.
 import { join } from "node:path";
 import { type Backup, isInOrder, nameStepMs, parseBackups } from "./backup-directory.ts";
-import { backupStem, type ChangeFileName, parseChangeFileName, readFrames } from "./change-file.ts";
+import { backupStem, type ChangeFileName, decodeFrame, parseChangeFileName, readBlocks } from "./change-file.ts";
 import { clockErrorMsMax } from "./limits.ts";
 
 /** A clock that is set back by at most this much is treated as if it had stood still. */
@@ -69,17 +69,25 @@ interface Step {
   readonly isLate: boolean;
 }
 
-async function* readSteps(directory: string, files: readonly ChangeFileName[]): AsyncGenerator<Step> {
+interface Recording {
+  readonly directory: string;
+  readonly files: readonly ChangeFileName[];
+}
+
+async function forEachStep({ directory, files }: Recording, visit: (step: Step) => void): Promise<void> {
   for (const file of files) {
     let [clusterId, revision] = [0n, 0];
-    for await (const { frame } of readFrames(join(directory, file.name))) {
-      if (frame.kind === "begin") [clusterId, revision] = [frame.clusterId, frame.after];
-      if (frame.kind === "quiet")
-        yield { file, clusterId, atMs: frame.atMs, before: revision, revision, isLate: false };
-      if (frame.kind !== "changes") continue;
-      const { atMs, events, isLate } = frame;
-      revision = events.at(-1)!.kv!.modRevision;
-      yield { file, clusterId, atMs, before: events[0]!.kv!.modRevision - 1, revision, isLate };
+    for await (const block of readBlocks(join(directory, file.name))) {
+      for (const raw of block) {
+        const frame = decodeFrame(raw);
+        if (frame.kind === "begin") [clusterId, revision] = [frame.clusterId, frame.after];
+        if (frame.kind === "quiet")
+          visit({ file, clusterId, atMs: frame.atMs, before: revision, revision, isLate: false });
+        if (frame.kind !== "changes") continue;
+        const { atMs, events, isLate } = frame;
+        revision = events.at(-1)!.kv!.modRevision;
+        visit({ file, clusterId, atMs, before: events[0]!.kv!.modRevision - 1, revision, isLate });
+      }
     }
   }
 }
@@ -92,15 +100,12 @@ type Search =
 /** Two consecutive steps whose timestamps enclose the requested time. */
 type Crossing = readonly [Step, Step];
 
-export async function findRevisionAt(
-  atMs: number,
-  { directory, files }: { readonly directory: string; readonly files: readonly ChangeFileName[] },
-): Promise<Search> {
+export async function findRevisionAt(atMs: number, recording: Recording): Promise<Search> {
   const crossings: Crossing[] = [];
   let first: Step | undefined;
   let last: Step | undefined;
   let wasSetBack = false;
-  for await (let step of readSteps(directory, files)) {
+  await forEachStep(recording, (step) => {
     // A backup's files begin by repeating the end of the previous backup's files. Repeated steps are no clock jump.
     if (last !== undefined && step.before >= last.revision && step.atMs < last.atMs) {
       // A step without changes has the time at which its progress request was sent. Changes may have arrived before the
@@ -111,7 +116,7 @@ export async function findRevisionAt(
     if (last !== undefined && last.atMs <= atMs && atMs < step.atMs) crossings.push([last, step]);
     first ??= step;
     last = step;
-  }
+  });
   if (first === undefined || last === undefined)
     return { kind: "early", reason: "nothing was recorded after the backup" };
   if (crossings.length > 0) return chooseCrossing(crossings, wasSetBack);

@@ -26,8 +26,8 @@ export interface Point {
   readonly snapshot: string;
   /** Keeps the files of `changes` open during `work`, which may run as an account that cannot open them. */
   withOpenFiles<T>(work: () => Promise<T>): Promise<T>;
-  /** What was written after the snapshot: every revision up to the point. */
-  changes(): AsyncIterable<RecordedRevision>;
+  /** What was written after the snapshot: every revision up to the point, in batches. */
+  changes(): AsyncIterable<readonly RecordedRevision[]>;
   /**
    * The TTL in seconds of a lease granted after the snapshot; undefined if unknown. Called after the changes were read.
    */
@@ -129,12 +129,14 @@ interface Replay {
 /** @throws {Error} if a revision is missing, or does not continue this store */
 async function replay(point: Point, { backend, store }: Replay): Promise<void> {
   const leases = new Set<bigint>();
-  for await (const recorded of point.changes()) {
-    if (recorded.revision !== store.currentRevision + 1) {
-      throw new Error(`revision ${store.currentRevision + 1} is missing: revision ${recorded.revision} follows`);
+  for await (const batch of point.changes()) {
+    for (const recorded of batch) {
+      if (recorded.revision !== store.currentRevision + 1) {
+        throw new Error(`revision ${store.currentRevision + 1} is missing: revision ${recorded.revision} follows`);
+      }
+      apply(recorded, store);
+      for (const { kv } of recorded.events) if (kv !== undefined && kv.lease !== 0n) leases.add(kv.lease);
     }
-    apply(recorded, store);
-    for (const { kv } of recorded.events) if (kv !== undefined && kv.lease !== 0n) leases.add(kv.lease);
     if (backend.pendingBytes > pendingBytesMax) await backend.commit();
   }
   for await (const stored of backend.entries("lease")) {

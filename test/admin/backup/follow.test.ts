@@ -190,7 +190,7 @@ test("changes of users are backed up, without displacing a backup or a recorded 
   await change("role add c");
   assert.deepEqual(await kept(), ["6i", "5i", "4i", "1"]);
   const { point } = await choosePoint(place.path, { kind: "revision", revision: 3 });
-  assert.deepEqual([point.snapshot, (await Array.fromAsync(point.changes())).length], [regular, 2]);
+  assert.deepEqual([point.snapshot, (await Array.fromAsync(point.changes())).flat().length], [regular, 2]);
 
   // After a gap in the recording, the next snapshot is needed.
   await rm(join(place.path, (await place.names()).find((name) => /-r3\..*changes$/.test(name))!));
