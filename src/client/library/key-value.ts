@@ -15,7 +15,7 @@ function toPrinted(this: RawFields): object {
   return { key: keyBytes, ...(valueBytes && { value: valueBytes }), ...others };
 }
 
-const printing = { toJSON: { value: toPrinted }, [inspect.custom]: { value: toPrinted } };
+const printing: PropertyDescriptor = { value: toPrinted };
 
 /** Bytes that are not UTF-8 have no string. Reading it throws, and a copy of the object lacks it. */
 function addString(result: object, name: "key" | "value", bytes: Buffer): void {
@@ -34,7 +34,9 @@ function addString(result: object, name: "key" | "value", bytes: Buffer): void {
 export function withStrings<Fields extends RawFields>(fields: Fields): Fields & Pick<KeyValue, "key" | "value"> {
   addString(fields, "key", fields.keyBytes);
   if (fields.valueBytes !== undefined) addString(fields, "value", fields.valueBytes);
-  return Object.defineProperties(fields, printing) as Fields & Pick<KeyValue, "key" | "value">;
+  // Two calls take half as long as one of `defineProperties`.
+  Object.defineProperty(fields, "toJSON", printing);
+  return Object.defineProperty(fields, inspect.custom, printing) as Fields & Pick<KeyValue, "key" | "value">;
 }
 
 export function decodeKeyValue(kv: mvccpb.KeyValue): KeyValue {

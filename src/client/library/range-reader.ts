@@ -61,20 +61,18 @@ export class RangeReader implements KeyValues {
 
   async toArray(): Promise<KeyValue[]> {
     const pairs: KeyValue[] = [];
-    for await (const pair of this) pairs.push(pair);
+    for await (const kvs of this.pages()) for (const kv of kvs) pairs.push(decodeKeyValue(kv));
     return pairs;
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<KeyValue, void, void> {
-    for await (const kv of this.messages()) yield decodeKeyValue(kv);
+    for await (const kvs of this.pages()) for (const kv of kvs) yield decodeKeyValue(kv);
   }
 
-  async *messages(): AsyncGenerator<mvccpb.KeyValue, void, void> {
+  async *pages(): AsyncGenerator<readonly mvccpb.KeyValue[], void, void> {
     if (this.#isConsumed) throw new TypeError("This result was already iterated; call getAll() again");
     this.#isConsumed = true;
-    for (let part = await this.#begin(); part.done !== true; part = await this.#parts.next()) {
-      yield* part.value.kvs;
-    }
+    for (let part = await this.#begin(); part.done !== true; part = await this.#parts.next()) yield part.value.kvs;
   }
 
   #begin(): Promise<Page> {

@@ -151,8 +151,8 @@ export class KeyWatch implements Watch {
     return createSegment(begun, async function* () {
       const revision = await begun;
       try {
-        for await (const kv of pairs.messages()) {
-          if (only !== "delete") yield toPutEvent(kv, present);
+        for await (const kvs of pairs.pages()) {
+          if (only !== "delete") for (const kv of kvs) yield toPutEvent(kv, present);
         }
       } catch (error) {
         if (!(error instanceof EtcdError && ["COMPACTED", "FUTURE_REVISION"].includes(error.code))) throw error;
