@@ -12,7 +12,7 @@ import { makeSpace } from "./disk-space.ts";
 import { type BackupTarget, describeRejection, findSources, type Source } from "./find-sources.ts";
 import { snapshotAttemptsMax } from "./limits.ts";
 import { type Comparison, compareWithMajority } from "./majority-hash.ts";
-import { type StoreLog, unlessAborted } from "./operation.ts";
+import { type StoreLog, unlessAborted, withProgress } from "./operation.ts";
 import type { BackupSettings } from "./settings.ts";
 
 interface DownloadOptions {
@@ -39,18 +39,21 @@ const restoreExtraBytes = 128 << 20;
  * @throws {Error} with the reason for every endpoint, or the disk's error
  */
 export async function downloadSnapshot(directory: BackupDirectory, options: DownloadOptions): Promise<Download> {
-  const { target, reporter, signal } = options;
+  const { target, reporter, signal, storeLog: log } = options;
   const rejections: string[] = [];
   for await (const source of findSources(target, { directory: directory.path, signal })) {
     try {
-      const { sizeBytes, comparison } = await downloadAndCompare(source, { ...options, directory });
+      const saving = downloadAndCompare(source, { ...options, directory });
+      const text = (): string => `saving and comparing the snapshot of ${source.endpoint}`;
+      const { sizeBytes, comparison } = await withProgress(saving, { log, text });
       if (comparison.kind === "diverged") {
         const { reason } = comparison;
         reporter.warn(`warning: discarded the snapshot of ${source.endpoint}: ${reason}; run etcdctl doctor --cluster`);
         rejections.push(`${source.endpoint}: ${reason}`);
         continue;
       }
-      const restored = await unlessAborted(restoreSnapshot(directory, options.storeLog), signal);
+      const restoring = unlessAborted(restoreSnapshot(directory, log), signal);
+      const restored = await withProgress(restoring, { log, text: () => "running the test restore" });
       if (source.failure !== undefined) {
         reporter.warn(`warning: no quorum (${source.failure}); saved this member's data, which may be stale`);
       }

@@ -12,6 +12,15 @@ export interface OperationClock {
 export interface StoreLog {
   readonly isTerminal: boolean;
   write(text: string): void;
+  /** Shows the operator that the work goes on. */
+  during?<T>(text: () => string, work: Promise<T>): Promise<T>;
+}
+
+export function withProgress<T>(
+  work: Promise<T>,
+  { log, text }: { readonly log: StoreLog; text(): string },
+): Promise<T> {
+  return log.during?.(text, work) ?? work;
 }
 
 /** Whether this is a failure of a disk, a server or the input, as opposed to a bug in this program. */

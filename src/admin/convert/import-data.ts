@@ -5,7 +5,7 @@ import { errorMessage } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { type ImportedMember, importAsOwner, memberTools } from "../../store/datadir/index.ts";
 import { isReplacementUnfinished } from "../../store/datadir/layout/index.ts";
-import type { StoreLog } from "../backup/operation.ts";
+import { type StoreLog, withProgress } from "../backup/operation.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { checkMachine } from "../check-conf.ts";
 import { inspectData } from "../data-state.ts";
@@ -31,7 +31,8 @@ export async function importData(
 ): Promise<ImportedMember & { readonly text: string }> {
   try {
     await new MemberData(dataDir, walDir, await config.findAccount()).prepare();
-    const imported = await importAsOwner({ dataDir, walDir }, memberTools({ stderr: storeLog }));
+    const importing = importAsOwner({ dataDir, walDir }, memberTools({ stderr: storeLog }));
+    const imported = await withProgress(importing, { log: storeLog, text: () => `importing ${dataDir}` });
     const { moved, keptAt } = imported;
     const text = `imported ${dataDir} at revision ${moved.revision}, with the same hash; the original is kept at ${keptAt.join(" and ")}`;
     return { ...imported, text };

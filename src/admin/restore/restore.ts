@@ -3,7 +3,7 @@ import { rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { actAs, findOwner } from "../../platform/host/index.ts";
 import type { RestoredPoint } from "../../store/datadir/index.ts";
-import type { OperationClock, StoreLog } from "../backup/operation.ts";
+import { type OperationClock, type StoreLog, withProgress } from "../backup/operation.ts";
 import type { ChosenPoint } from "../backup/recorded.ts";
 import { formatTime } from "../backup/revision-at-time.ts";
 import type { Reporter } from "../reporter.ts";
@@ -93,9 +93,11 @@ class Restore {
   /** Builds the restored data without disturbing the running member. */
   async #build(plan: RestorePlan): Promise<RestoredPoint> {
     const { chosen, members, model, replacedIds } = plan;
-    const { data } = this.#options;
+    const { data, storeLog: log } = this.#options;
     await data.begin();
-    const restored = chosen === undefined ? await this.#clone(plan, model!) : await this.#restorePoint(plan, chosen);
+    const restored = await (chosen === undefined
+      ? withProgress(this.#clone(plan, model!), { log, text: () => `copying the data of ${model!.label}` })
+      : this.#restorePoint(plan, chosen));
     await data.finish({
       backup: chosen === undefined ? `the store of ${model!.label}` : basename(chosen.point.snapshot),
       revision: restored.revision,
@@ -126,9 +128,16 @@ class Restore {
     const { data, storeLog } = this.#options;
     const { memberTools, restorePoint } = await import("../../store/datadir/index.ts");
     const advertisePeerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href).join(",");
-    return restorePoint(
+    let revision = chosen.backup.revision;
+    async function* changes(): ReturnType<ChosenPoint["point"]["changes"]> {
+      for await (const batch of chosen.point.changes()) {
+        yield batch;
+        revision += batch.length;
+      }
+    }
+    const restoring = restorePoint(
       {
-        point: chosen.point,
+        point: { ...chosen.point, changes },
         ...data.unfinished,
         member: { name: settings.name, initialCluster: formatMembers(members), advertisePeerUrls },
         tokenPrefix: token || "restored",
@@ -136,6 +145,10 @@ class Restore {
       },
       memberTools({ stderr: storeLog }),
     );
+    return withProgress(restoring, {
+      log: storeLog,
+      text: () => `restoring revision ${revision} of ${chosen.revision}`,
+    });
   }
 
   /** Swaps the data. Returns false if interrupted before the swap. @throws {Error} with the cluster unchanged */

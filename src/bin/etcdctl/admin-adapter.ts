@@ -1,6 +1,7 @@
-// Connects the operations of `admin` to the command line: errors become exit codes.
+// Connects the operations of `admin` to the command line: errors become exit codes, and long work gets a progress line.
+import type { StoreLog } from "../../admin/backup/operation.ts";
 import { AdminError, type AdminErrorKind } from "../../admin/error.ts";
-import { CliError, exitCodes } from "../../platform/cli/index.ts";
+import { CliError, type CliIo, exitCodes, ProgressLine } from "../../platform/cli/index.ts";
 
 const exitCodeByKind: Readonly<Record<AdminErrorKind, number>> = {
   "invalid-argument": exitCodes.badArguments,
@@ -15,4 +16,13 @@ const exitCodeByKind: Readonly<Record<AdminErrorKind, number>> = {
 export function fromAdminError(error: unknown): unknown {
   if (!(error instanceof AdminError)) return error;
   return new CliError(exitCodeByKind[error.kind], error.message, { cause: error.cause });
+}
+
+export function createStoreLog(io: CliIo): StoreLog {
+  const progress = new ProgressLine(io);
+  return {
+    isTerminal: io.stderr.isTerminal,
+    write: (text) => io.stderr.write(text),
+    during: (text, work) => progress.during(text, work),
+  };
 }

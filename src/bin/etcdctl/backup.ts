@@ -21,7 +21,7 @@ import {
   unsupported,
 } from "../../platform/cli/index.ts";
 import { findLeftoverSyntax, ignoredLineWarnings, readUnitFiles } from "../../platform/config/index.ts";
-import { fromAdminError } from "./admin-adapter.ts";
+import { createStoreLog, fromAdminError } from "./admin-adapter.ts";
 import { backupFlags } from "./backup-flags.ts";
 import { loadTarget } from "./backup-target.ts";
 import { isToJournal, writeServiceLine } from "./log-line.ts";
@@ -47,7 +47,13 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
   const settings = readSettings(invocation);
   await checkEncryption(invocation, settings);
   const { output, findTarget } = await loadTarget(invocation);
-  const options = { settings, findTarget, clock: io, storeLog: io.stderr, reporter: createServiceReporter(io) };
+  const options = {
+    settings,
+    findTarget,
+    clock: io,
+    storeLog: createStoreLog(io),
+    reporter: createServiceReporter(io),
+  };
   const outcome = openOutcome(invocation);
   const ageMsMax = atLeast(0, "if-older-than", flags.durationMs("if-older-than"));
   if (flags.bool("follow")) {

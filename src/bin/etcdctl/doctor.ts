@@ -9,6 +9,7 @@ import {
   type CliInvocation,
   exitCodes,
   type FlagValues,
+  ProgressLine,
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
@@ -30,7 +31,7 @@ export async function doctor(invocation: CliInvocation): Promise<void> {
   const { format, text } = connect.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
   const endpoints = flags.bool("cluster") ? await findEndpoints(connect) : connect.clientOptions.endpoints;
-  const findings = await diagnose({
+  const diagnosis = diagnose({
     connect,
     endpoints,
     host,
@@ -38,6 +39,7 @@ export async function doctor(invocation: CliInvocation): Promise<void> {
     now: () => io.date(),
     ...readLocalChecks(flags),
   });
+  const findings = await new ProgressLine(io).during(() => "examining the cluster", diagnosis);
   if (format === "json") text.line(escapeControls(JSON.stringify(findings)));
   else for (const finding of findings) text.line(formatFinding(finding));
   text.flush();

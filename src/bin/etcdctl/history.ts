@@ -8,6 +8,7 @@ import {
   type CliInvocation,
   type CliIo,
   exitCodes,
+  ProgressLine,
   unsupported,
 } from "../../platform/cli/index.ts";
 import { withClient } from "./connection.ts";
@@ -22,7 +23,8 @@ export async function history(invocation: CliInvocation): Promise<void> {
   }
   await withClient(invocation, async ({ client, output, options }) => {
     if (!["simple", "table", "json"].includes(output.format)) throw unsupported(output.format);
-    const changes = await readKeyHistory({ client, options }, Buffer.from(key));
+    const reading = readKeyHistory({ client, options }, Buffer.from(key));
+    const changes = await new ProgressLine(io).during(() => "reading the history", reading);
     const writers = new Writers(changes);
     for (const path of flags.list("audit-log")) await readLines(path, { io, writers });
     print(output, changes, writers);

@@ -59,8 +59,10 @@ export async function tree(invocation: CliInvocation): Promise<void> {
     /** The levels of the last key, which are already printed. */
     let above: readonly Buffer[] = [];
     let count = 0;
+    using progress = new ProgressLine(invocation.io);
     if (format === "json") text.raw('{"changed":false,"entries":[');
-    for (let found = await scan.next(); found.done !== true;) {
+    for (let keys = 0, found = await scan.next(); found.done !== true; keys++) {
+      progress.show(() => `${keys} keys`);
       const { name, isPrefix } = shownAt(found.value.key, levels, depth);
       const parts = splitIntoParts(name, levelEnds(name, levels));
       const paths = parts.map(({ path }) => path);

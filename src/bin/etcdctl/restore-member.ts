@@ -20,8 +20,10 @@ import {
   exitCodes,
   interruption,
   openOutcome,
+  ProgressLine,
 } from "../../platform/cli/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { createStoreLog } from "./admin-adapter.ts";
 import { useAdminIdentity } from "./admin-identity.ts";
 import { clientOptions } from "./connection.ts";
 import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
@@ -80,7 +82,7 @@ export async function restoreMember(
     isTemporary: newMachine?.isRehearsal === true,
     clock: io,
     reporter,
-    storeLog: io.stderr,
+    storeLog: createStoreLog(io),
     signal: interruption(io),
     onWaitingForQuorum: async () =>
       remote
@@ -146,12 +148,12 @@ function readPoint(invocation: CliInvocation): Promise<ChosenPoint> {
     throw badArguments(oneSourceText);
   }
   if (target?.kind === "time") openOutcome(invocation).reporter.info(`time      ${describeTime(target)}`);
-  if (path !== undefined) return resolveRestoreSource({ kind: "file", path });
-  return resolveRestoreSource({
-    kind: "backups",
-    lookup: readBackupLookup(invocation),
-    target: target ?? { kind: "latest" },
-  });
+  const point = resolveRestoreSource(
+    path === undefined
+      ? { kind: "backups", lookup: readBackupLookup(invocation), target: target ?? { kind: "latest" } }
+      : { kind: "file", path },
+  );
+  return new ProgressLine(invocation.io).during(() => "reading the backup", point);
 }
 
 async function memberClientOptions(invocation: CliInvocation, settings: Settings): Promise<ClientOptions> {

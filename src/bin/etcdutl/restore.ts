@@ -18,6 +18,7 @@ import {
   type CliInvocation,
   exitCodes,
   openOutcome,
+  ProgressLine,
   readCredentials,
 } from "../../platform/cli/index.ts";
 import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
@@ -93,7 +94,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
     await checkAuth(path, invocation, report);
     const bumpedRevision = bump === 0n ? undefined : checkedRevision(revision + bump);
     const restoring = { file: file.bolt, first, dataDir, walDir, bumpedRevision };
-    await restoreAsOwner(restoring, memberTools(io));
+    await new ProgressLine(io).during(() => "restoring", restoreAsOwner(restoring, memberTools(io)));
     for (const { id, name, peerUrls } of first.members) {
       report(`added member ${formatHexId(id)} (${name}) at ${peerUrls.join(", ")}`);
     }

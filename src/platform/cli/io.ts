@@ -36,6 +36,6 @@ export interface CliOutput {
   readonly columns: number;
   /** A terminal gets control characters as escapes: see `escapeForTerminal`. */
   write(bytes: Buffer | string): void;
-  /** Erases the current line of a terminal. */
-  eraseLine?(): void;
+  /** Replaces the temporary last line of a terminal. An empty text removes it, and so does any other output. */
+  showStatus?(text: string): void;
 }

@@ -54,10 +54,23 @@ function processOutput(descriptor: 1 | 2): CliOutput {
     },
     write(data) {
       const bytes = typeof data === "string" ? Buffer.from(data) : data;
+      if (statusDescriptor !== undefined && isTerminal(descriptor)) eraseLine(statusDescriptor);
       writeAll(descriptor, isTerminalWithControls(descriptor, bytes) ? escapeForTerminal(bytes) : bytes);
     },
-    eraseLine: () => writeAll(descriptor, Buffer.from("\r\u001b[K")),
+    showStatus(text) {
+      if (text !== "" || statusDescriptor !== undefined) eraseLine(descriptor);
+      this.write(text);
+      if (text !== "") statusDescriptor = descriptor;
+    },
   };
+}
+
+/** Where a status line is shown, if there is one. Standard output and standard error usually share the terminal. */
+let statusDescriptor: 1 | 2 | undefined;
+
+function eraseLine(descriptor: 1 | 2): void {
+  writeAll(descriptor, Buffer.from("\r\u001b[K"));
+  statusDescriptor = undefined;
 }
 
 /** Masks secrets: messages often quote a URL verbatim. */
@@ -70,7 +83,7 @@ function withoutSecrets(output: CliOutput): CliOutput {
       return output.columns;
     },
     write: (data) => output.write(typeof data === "string" ? redactCredentials(data) : data),
-    eraseLine: () => output.eraseLine?.(),
+    showStatus: (text) => output.showStatus?.(redactCredentials(text)),
   };
 }
 

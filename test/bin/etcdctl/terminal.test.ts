@@ -214,6 +214,16 @@ test("a snapshot shows its progress only on a terminal", async (t) => {
   for (const line of piped.stderr.trimEnd().split("\n")) assert.equal(JSON.parse(line).level, "info");
 });
 
+test("the output of a command removes its progress line", async (t) => {
+  if (requireUpstream(t, "python3") === undefined) return;
+  const server = await TestServer.start("appliance");
+  t.after(() => server.stop());
+  const session = new EtcdctlSession(server, etcdctlOf.appliance);
+  await session.run("put a/b 1");
+  const { screen } = await etcdctlAt("appliance", server, ["tree"]).end();
+  assert.deepEqual(screen.split(redrawn), ["", "0 keys", "a/\n  b\n"]);
+});
+
 test("a load check shows its progress on a terminal, and cleans up if it is interrupted", async (t) => {
   if (requireUpstream(t, "python3") === undefined) return;
   const server = await TestServer.start("appliance");
