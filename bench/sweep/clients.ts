@@ -6,12 +6,16 @@ import { createInterface } from "node:readline";
 import { Etcd3 } from "etcd3";
 import { WebSocket } from "ws";
 import { Client } from "../../src/client/library/index.ts";
-import { type Pattern, repeat, repeatInLanes, sharedPrefix as prefix } from "./patterns.ts";
+import { type Pattern, sharedPrefix as prefix, repeat, repeatInLanes } from "./patterns.ts";
 import { formatKey, type Session, toRange, value } from "./session.ts";
 
 const range = toRange(prefix);
 const createRequest = JSON.stringify({
-  create_request: { key: range.key.toString("base64"), range_end: range.rangeEnd.toString("base64"), start_revision: 2 },
+  create_request: {
+    key: range.key.toString("base64"),
+    range_end: range.rangeEnd.toString("base64"),
+    start_revision: 2,
+  },
 });
 
 /** Reads a watch's responses until it has an event for each shared key. */
@@ -51,7 +55,11 @@ const libraries: Readonly<Record<string, (session: Session) => Library>> = {
   },
   etcd3(session) {
     const auth = session.hasUsers && { auth: { username: "writer", password: "writer" } };
-    const client = new Etcd3({ hosts: session.endpoint, grpcOptions: { "grpc.max_receive_message_length": -1 }, ...auth });
+    const client = new Etcd3({
+      hosts: session.endpoint,
+      grpcOptions: { "grpc.max_receive_message_length": -1 },
+      ...auth,
+    });
     const watch = () => client.watch().prefix(prefix).startRevision("2").watcher();
     return {
       get: (key) => client.get(key).buffer(),

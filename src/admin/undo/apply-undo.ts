@@ -7,7 +7,7 @@ import type { OpenClient } from "../history/key-history.ts";
 import { system } from "../system.ts";
 import { judgeKey, type Rules } from "./judge-key.ts";
 import { isWrite, type StoredKey, type StoredKeys, splitIntoBatches, type UndoStep } from "./plan-undo.ts";
-import { collectKeys, isCompacted, queryEndedLeases, readKeys, selectKeys, toBytes } from "./read-keys.ts";
+import { collectKeys, isCompacted, queryEndedLeases, toBytes } from "./read-keys.ts";
 
 const { Txn } = services["etcdserverpb.KV"];
 const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp } = etcdserverpb;
@@ -25,6 +25,10 @@ interface Attempt {
   readonly expired: readonly UndoStep[];
 }
 
+interface ApplyOptions extends Pick<Rules, "overwrites"> {
+  onProgress?(text: string): void;
+}
+
 export function describeReverted(keys: number): string {
   return keys === 1 ? "1 key was reverted" : `${keys} keys were reverted`;
 }
@@ -38,11 +42,13 @@ export function describeReverted(keys: number): string {
 export async function applyUndo(
   open: OpenClient,
   planned: readonly UndoStep[],
-  { overwrites }: Pick<Rules, "overwrites">,
+  { overwrites, onProgress }: ApplyOptions,
 ): Promise<UndoStep[]> {
   const verdicts = new Map<UndoStep, UndoStep["verdict"]>();
   const written: Attempt[] = [];
-  for (let steps of splitIntoBatches(planned.filter(isWrite))) {
+  const batches = splitIntoBatches(planned.filter(isWrite));
+  for (let [at, steps] of batches.entries()) {
+    onProgress?.(`writing transaction ${at + 1} of ${batches.length}`);
     while (steps.length > 0) {
       const attempt = await writeBatch(open, steps);
       const { done, conflicts, expired } = attempt;
@@ -53,7 +59,10 @@ export async function applyUndo(
       steps = steps.filter((step) => !done.includes(step) && !verdicts.has(step));
     }
   }
-  await confirmResult(open, written);
+  for (const [at, attempt] of written.entries()) {
+    onProgress?.(`checking transaction ${at + 1} of ${written.length}`);
+    await confirmResult(open, attempt);
+  }
   return planned.map((step) => ({ ...step, verdict: verdicts.get(step) ?? step.verdict }));
 }
 
@@ -64,8 +73,7 @@ async function writeBatch(open: OpenClient, steps: readonly UndoStep[]): Promise
     const { succeeded, header, responses } = await send(open, txnFor(steps));
     const { revision } = header!;
     if (succeeded) return { ...nothing, revision, done: steps };
-    const found = new Map<string, StoredKey>();
-    for (const { responseRange } of responses) collectKeys(found, responseRange!.kvs, {});
+    const found = toStoredKeys(responses);
     const changed = steps.filter(({ key, now }) => found.get(key)?.modRevision !== now?.modRevision);
     // An earlier attempt may have succeeded, although its response was lost.
     const done = changed.filter((step) => isAsPlanned(step, found));
@@ -107,8 +115,20 @@ function txnFor(steps: readonly UndoStep[]): etcdserverpb.TxnRequest {
       const requestPut = PutRequest.create({ key, value: toBytes(before.value), lease: BigInt(before.lease) });
       return RequestOp.create({ requestPut });
     }),
-    failure: steps.map(({ key }) => RequestOp.create({ requestRange: RangeRequest.create({ key: toBytes(key) }) })),
+    failure: toReads(steps, 0),
   });
+}
+
+function toReads(steps: readonly UndoStep[], revision: number): etcdserverpb.RequestOp[] {
+  return steps.map(({ key }) =>
+    RequestOp.create({ requestRange: RangeRequest.create({ key: toBytes(key), revision: BigInt(revision) }) }),
+  );
+}
+
+function toStoredKeys(responses: readonly etcdserverpb.ResponseOp[]): StoredKeys {
+  const found = new Map<string, StoredKey>();
+  for (const { responseRange } of responses) collectKeys(found, responseRange!.kvs, {});
+  return found;
 }
 
 function listKeys(steps: readonly UndoStep[]): string {
@@ -122,17 +142,17 @@ function conflictError(changed: readonly UndoStep[], written: readonly Attempt[]
 }
 
 /** Each batch is read at its own revision, so that later writes of other clients do not count as a failure. */
-async function confirmResult(open: OpenClient, written: readonly Attempt[]): Promise<void> {
-  for (const { done: steps, revision } of written) {
-    const selection = selectKeys(steps.map(({ key }) => key));
-    const found = await readKeys(open, selection, revision).catch((error: unknown) => {
-      // After a compaction, the transaction's own response is the only evidence that is left.
-      if (!isCompacted(error)) throw error;
-    });
-    const wrong = found === undefined ? [] : steps.filter((step) => !isAsPlanned(step, found.keys));
-    if (wrong.length > 0)
-      throw new AdminError(`${listKeys(wrong)} did not get the planned state at revision ${revision}`);
-  }
+async function confirmResult(open: OpenClient, { done: steps, revision }: Attempt): Promise<void> {
+  const reading = etcdserverpb.TxnRequest.create({ success: toReads(steps, revision) });
+  const response = await send(open, reading).catch((error: unknown) => {
+    // After a compaction, the transaction's own response is the only evidence that is left.
+    if (!isCompacted(error)) throw error;
+  });
+  if (response === undefined) return;
+  const found = toStoredKeys(response.responses);
+  const wrong = steps.filter((step) => !isAsPlanned(step, found));
+  if (wrong.length > 0)
+    throw new AdminError(`${listKeys(wrong)} did not get the planned state at revision ${revision}`);
 }
 
 function isAsPlanned({ key, before }: UndoStep, found: StoredKeys): boolean {

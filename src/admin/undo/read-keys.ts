@@ -16,7 +16,7 @@ export const toBytes = (text: string): Buffer => Buffer.from(text, "latin1");
 
 export interface Selection {
   readonly range: KeyRange;
-  /** If set, the other keys of the range are ignored. */
+  /** If set, the other keys of the range are ignored. The set is in key order. */
   readonly only?: ReadonlySet<string>;
 }
 
@@ -25,7 +25,7 @@ export function selectKeys(keys: readonly string[]): Selection {
   const sorted = keys.toSorted();
   // A user may lack the permission for a range that ends after its only key.
   const rangeEnd = toBytes(sorted.length === 1 ? "" : `${sorted.at(-1)}\0`);
-  return { range: { key: toBytes(sorted[0]!), rangeEnd }, only: new Set(keys) };
+  return { range: { key: toBytes(sorted[0]!), rangeEnd }, only: new Set(sorted) };
 }
 
 function toStoredKey({ value, lease, modRevision }: mvccpb.KeyValue): StoredKey {
@@ -60,9 +60,17 @@ export async function readKeys(
   const keys = new Map<string, StoredKey>();
   let readAt = revision;
   const read = { range: selection.range, revision, isKeysOnly: false };
-  for await (const { header, kvs } of readInParts(client, read, options)) {
+  const parts = readInParts(client, read, options);
+  const selected = selection.only?.values();
+  let next = selected?.next().value;
+  for (let part = await parts.next(); part.done !== true;) {
+    const { header, kvs } = part.value;
     readAt ||= header!.revision;
     collectKeys(keys, kvs, selection);
+    // Few keys may be selected from a large range, so the next page starts at one of them.
+    const last = kvs.at(-1)?.key.toString("latin1") ?? "";
+    while (next !== undefined && next <= last) next = selected!.next().value;
+    part = await parts.next(next === undefined ? undefined : toBytes(next));
   }
   return { keys, revision: readAt };
 }

@@ -5,7 +5,14 @@ import { observeUndo } from "../../admin/undo/observe-undo.ts";
 import { isWrite, planUndo, type UndoStep } from "../../admin/undo/plan-undo.ts";
 import { toBytes } from "../../admin/undo/read-keys.ts";
 import { shellQuote } from "../../platform/base/index.ts";
-import { badArguments, type CliInvocation, goQuote, openOutcome, unsupported } from "../../platform/cli/index.ts";
+import {
+  badArguments,
+  type CliInvocation,
+  goQuote,
+  openOutcome,
+  ProgressLine,
+  unsupported,
+} from "../../platform/cli/index.ts";
 import { loadCommandConfig } from "./connection.ts";
 import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
@@ -43,7 +50,9 @@ export async function undo(invocation: CliInvocation): Promise<void> {
   await withAuthenticated(setting, openClient, async (client) => {
     const open = { client, options: setting.options };
     const lookup = readBackupLookup(invocation);
-    const seen = await observeUndo(open, { key, isPrefix, target, lookup, storeLog: io.stderr });
+    const progress = new ProgressLine(io);
+    const observing = observeUndo(open, { key, isPrefix, target, lookup, storeLog: io.stderr });
+    const seen = await progress.during(() => "reading the earlier state", observing);
     const { revision, currentRevision, backupPath } = seen;
     const finish = (steps: readonly UndoStep[], line: string): void => {
       print(line);
@@ -61,7 +70,11 @@ export async function undo(invocation: CliInvocation): Promise<void> {
     if (!planned.some(isWrite)) return finish(planned, "Nothing to undo: no key can be written back");
     if (outcome.isDryRun) return finish(planned, "Nothing was changed: this was a dry run.");
     await confirm(invocation, "Write this?");
-    const done = await applyUndo(open, planned, seen);
+    let status = "writing";
+    const onProgress = (text: string): void => {
+      status = text;
+    };
+    const done = await progress.during(() => status, applyUndo(open, planned, { ...seen, onProgress }));
     const deviations = done.filter(({ verdict }, at) => verdict !== planned[at]!.verdict);
     if (deviations.length > 0) for (const line of ["Since the plan:", ...listSteps(deviations)]) print(line);
     const command = `etcdctl undo ${isPrefix ? "--prefix " : ""}${shellQuote(name)} --revision ${currentRevision}`;

@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { readKeys, selectKeys } from "../../../src/admin/undo/read-keys.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { LightClient } from "../../../src/client/light/index.ts";
 import type { CliIo } from "../../../src/platform/cli/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
@@ -176,4 +178,25 @@ test("a key comes back only with its lease, and an expiry is not the mistake", a
   assert.match(await printed("undo", "app/lives", "--yes"), /"1" -> "1", with its former lease/);
   await printed("lease", "revoke", lives);
   assert.equal(await printed("get", "--prefix", ""), "app/rewritten\nnew\n");
+});
+
+test("keys that one transaction has deleted come back without a read of all keys between them", async (t) => {
+  const { server, run, printed } = await startServer(t);
+  const name = (n: number): string => `app/${String(n).padStart(4, "0")}`;
+  const inTxn = async (lines: readonly string[]): Promise<void> => {
+    assert.equal((await run(["txn"], { stdin: `\n${lines.join("\n")}\n\n\n` })).exit, 0);
+  };
+  for (let first = 0; first < 2_000; first += 100) {
+    await inTxn(Array.from({ length: 100 }, (_, n) => `put ${name(first + n)} v${first + n}`));
+  }
+  const content = await printed("get", "app/", "--prefix");
+  const deleted = [1_999, 0, 15, 16, 17, 1_000].map(name);
+  await inTxn(deleted.map((key) => `del ${key}`));
+  const client = new LightClient({ endpoints: [server.endpoint] });
+  t.after(() => client.close());
+  const calls = t.mock.method(client, "unary");
+  const { keys } = await readKeys({ client: client as never, options: {} }, selectKeys(deleted), 21);
+  assert.deepEqual([[...keys.keys()], calls.mock.callCount()], [deleted.toSorted(), 4]);
+  assert.match(await printed("undo", "--prefix", "app/", "--yes"), /6 keys were reverted/);
+  assert.equal(await printed("get", "app/", "--prefix"), content);
 });
