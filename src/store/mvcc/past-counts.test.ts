@@ -60,6 +60,18 @@ test("counts at past revisions match a linear search while nodes split, merge an
   }
 });
 
+test("a compaction that merges nodes leaves the counts of later revisions correct", () => {
+  const [versions, keys] = [new Versions(), 3_000];
+  for (let n = 0; n < keys; n++) versions.toggle(n);
+  for (let n = 0; n < keys; n++) if (n % 10 > 0) versions.toggle(n);
+  const { revision } = versions;
+  for (let n = 0; n < keys; n += 10) versions.toggle(n);
+  for (const compacted of [0, revision]) {
+    versions.compact(compacted);
+    for (let from = 0; from < keys; from += 100) versions.checkCount([from, keys], revision);
+  }
+});
+
 test("the pages of a list of changed keys examine each key a few times, not once per page", () => {
   const [versions, keys] = [new Versions(), 5_000];
   for (let n = 0; n < 2 * keys; n++) versions.toggle(n % keys);
