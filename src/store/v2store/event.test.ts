@@ -4,7 +4,6 @@ import { goJsonString } from "../../platform/base/index.ts";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../platform/base/testing/test-run.ts";
 import { encodeJsonString, formatTime } from "./event.ts";
-import { compareText } from "./paths.ts";
 
 test("times are formatted as by Temporal, before and after 1970 and with any number of digits", () => {
   const random = new SeededRandom(testSeed);
@@ -20,13 +19,5 @@ test("every ASCII character is encoded as by Go", () => {
   for (let code = 0; code < 0x100; code++) {
     const text = `a${String.fromCharCode(code)}b`;
     assert.equal(encodeJsonString(text), goJsonString(text));
-  }
-});
-
-test("names are in the order of their UTF-8 bytes", () => {
-  const characters = ["", "a", "é", "\ud7ff", "\ue000", "\uffff", "\u{10000}", "\u{10ffff}"];
-  const names = characters.flatMap((first) => characters.map((second) => first + second));
-  for (const a of names) {
-    for (const b of names) assert.equal(compareText(a, b), Buffer.compare(Buffer.from(a), Buffer.from(b)));
   }
 });

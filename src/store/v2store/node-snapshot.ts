@@ -1,6 +1,6 @@
 import { nodesPerTick } from "./limits.ts";
 import { type ListingOptions, listingJson } from "./listing.ts";
-import { compareText, isHiddenName, keysRoot } from "./paths.ts";
+import { isHiddenName, keysRoot, toSortKey } from "./paths.ts";
 import type { TreeNode } from "./tree.ts";
 
 /** A listing with more characters than this is written in pieces. */
@@ -60,7 +60,7 @@ export class NodeSnapshot {
    */
   get names(): readonly string[] {
     const names = [...(this.#node.children?.entries() ?? [])].map(([name]) => name);
-    return names.filter((name) => !isHiddenName(name)).sort(compareText);
+    return names.filter((name) => !isHiddenName(name)).sort((a, b) => (toSortKey(a) < toSortKey(b) ? -1 : 1));
   }
 
   /** Yields the JSON in pieces. Other work may run between them. */

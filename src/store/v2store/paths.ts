@@ -36,19 +36,7 @@ export function isBelow(directory: string, path: string): boolean {
   return path.startsWith(directory === "/" ? "/" : `${directory}/`) && path !== directory;
 }
 
-const highUnit = /[\ud800-\uffff]/;
-
-/** Returns a string whose order by `<` is the byte order of the text in UTF-8. */
+/** Returns a string whose order by `<` is the byte order of the text in UTF-8. It is flat, so V8 compares it fast. */
 export function toSortKey(text: string): string {
-  if (!highUnit.test(text)) return text;
-  // Surrogates encode code points above all others.
-  return text.replace(new RegExp(highUnit, "g"), (unit) => {
-    const code = unit.charCodeAt(0);
-    return String.fromCharCode(code < 0xe000 ? code + 0x2000 : code - 0x800);
-  });
-}
-
-/** Compares strings by code point, which equals the byte order of their UTF-8 encodings. */
-export function compareText(a: string, b: string): number {
-  return a === b ? 0 : toSortKey(a) < toSortKey(b) ? -1 : 1;
+  return Buffer.from(text).toString("latin1");
 }

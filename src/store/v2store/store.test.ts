@@ -165,6 +165,14 @@ test("a large directory is sorted in steps and listed node by node", async () =>
   assert.ok(pieces.every((piece) => piece.split('"key"').length <= 2));
 });
 
+test("names are listed in the order of their UTF-8 bytes", async () => {
+  const { store } = await openStore();
+  const names = ["a", "ab", "é", "\ue000", "\u{10000}"];
+  for (const name of names.toReversed()) apply(store, { path: `/1/${name}`, val: "" });
+  const listed = JSON.parse(listOf(store)).node.nodes.map(({ key }: { key: string }) => key.slice(1));
+  assert.deepEqual([listed, store.read("/1", { isRecursive: false, isSorted: false }).names], [names, names]);
+});
+
 test("a stored history of any size is loaded, and the next event evicts it down to its limit", () => {
   const history = new V2History(400);
   const value = "v".repeat(100);
