@@ -279,7 +279,7 @@ test("frames are read whole wherever a block ends, and a truncated one is left o
   for (let shortBy = 52; shortBy < 74; shortBy++) {
     const kv = mvccpb.KeyValue.create({ value: Buffer.alloc(readBlockBytes - shortBy, 1), modRevision: 11 });
     const large: ChangeFrame = { kind: "changes", atMs: noon, isLate: false, events: [mvccpb.Event.create({ kv })] };
-    const frames = [large, quiet, quiet];
+    const frames: ChangeFrame[] = [large, quiet, quiet];
     const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames });
     const path = join(directory, (await listChangeFiles(directory))[0]!.name);
     const found = await Array.fromAsync(readFrames(path));
