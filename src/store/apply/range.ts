@@ -30,6 +30,7 @@ export function rangeQuery(request: RangeRequest): RangeQuery {
     limit: needsAll || limit <= 0 ? 0 : limit + 1,
     countOnly: request.countOnly,
     isDescending: request.sortTarget === SortTarget.KEY && request.sortOrder === SortOrder.DESCEND,
+    ignoresValues: request.keysOnly && request.sortTarget !== SortTarget.VALUE,
   };
 }
 

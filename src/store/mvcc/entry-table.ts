@@ -6,7 +6,7 @@ import { blockBits, blockOf, type PageRef, pageRef, segmentNumberOf } from "./pa
 // objects, and nothing for the garbage collector to scan. A row is 40 bytes:
 //
 //   0   f64  mod        main revision of the newest record
-//   8   f64  created    create revision of a live key; 0 when deleted
+//   8   f64  created    create revision of a live key, negated if the key has a lease; 0 when deleted
 //   16  f64  version    0 when deleted
 //   24  u32  segment    number of the segment with the newest record
 //   28  u32  place      its block in that segment, and in the low 14 bits its offset in that block
@@ -46,6 +46,8 @@ export interface Appended {
 export interface KeyVersion {
   readonly created: number;
   readonly version: number;
+  /** @default false */
+  readonly isLeased?: boolean;
 }
 
 export class EntryTable {
@@ -102,11 +104,11 @@ export class EntryTable {
     this.#free.push(id);
   }
 
-  #write(id: EntryId, { page, offset, main, sub }: Appended, { created, version }: KeyVersion): void {
+  #write(id: EntryId, { page, offset, main, sub }: Appended, { created, version, isLeased }: KeyVersion): void {
     const doubles = this.#doubles[id >>> chunkShift]!;
     const row = (id & rowMask) * rowDoubles;
     doubles[row + modAt] = main;
-    doubles[row + createdAt] = created;
+    doubles[row + createdAt] = isLeased ? -created : created;
     doubles[row + versionAt] = version;
     this.move(id, page, offset);
     this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + subAt] = sub;
@@ -125,6 +127,15 @@ export class EntryTable {
   }
 
   created(id: EntryId): number {
+    return Math.abs(this.#signedCreated(id));
+  }
+
+  /** Whether the newest record has a lease. Only the record says which. */
+  isLeased(id: EntryId): boolean {
+    return this.#signedCreated(id) < 0;
+  }
+
+  #signedCreated(id: EntryId): number {
     return this.#doubles[id >>> chunkShift]![(id & rowMask) * rowDoubles + createdAt]!;
   }
 

@@ -19,7 +19,6 @@ import type {
   KeyBounds,
   Missing,
   Moment,
-  OrderedBounds,
   Payload,
   RangeQuery,
   RangeStep,
@@ -55,7 +54,7 @@ export class StoreHeldHistory implements HeldHistory {
   }
 
   range(
-    range: OrderedBounds & Moment,
+    range: Parameters<HeldHistory["range"]>[0],
     { recordsMax, sizesOnly }: Parameters<HeldHistory["range"]>[1],
   ): RangeStep | Missing {
     const { index } = this.#use();
@@ -70,7 +69,9 @@ export class StoreHeldHistory implements HeldHistory {
       const at = findVisible(index.table, id, range);
       if (at === undefined) continue;
       const hadAll = into.missing.size === 0;
-      this.#gather(id, at, { into, sizesOnly });
+      const isAdded =
+        range.ignoresValues && index.table.isAt(id, at.main, at.sub) && into.tryAddFromIndex(index.table, keys);
+      if (!isAdded) this.#gather(id, at, { into, sizesOnly });
       if (hadAll && into.missing.size > 0 && found > 0) return { payloads: into.payloads, nextKey: keys.key };
       found++;
     }

@@ -1,4 +1,5 @@
 // Reads a range of the key tree. Each node knows its live keys and its newest revision, so whole nodes can be skipped.
+import type { SearchKey } from "./key-nodes.ts";
 import { aliveMark, type KeyTree, type TreePath } from "./key-tree.ts";
 import type { NodeId } from "./node-memory.ts";
 import type { ChangesQuery, Key, KeyBounds, OrderedBounds } from "./store-contract.ts";
@@ -52,6 +53,11 @@ export class KeyWalk {
 
   get key(): Key {
     return this.#tree.key(this.#leaf, this.#slot);
+  }
+
+  /** Like `key`, without creating a string. The result is valid until the tree is used again. */
+  readKey(): SearchKey {
+    return this.#tree.readKey(this.#leaf, this.#slot);
   }
 
   step(): void {

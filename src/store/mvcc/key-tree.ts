@@ -113,8 +113,13 @@ export class KeyTree {
   }
 
   key(leaf: NodeId, slot: number): string {
+    return this.readKey(leaf, slot).toString();
+  }
+
+  /** The result is valid until the next call of any method. */
+  readKey(leaf: NodeId, slot: number): SearchKey {
     this.#nodes.read(leaf, slot, this.#first);
-    return this.#first.toString();
+    return this.#first;
   }
 
   aliveIn(node: NodeId): number {

@@ -1,4 +1,4 @@
-import type { Key, Payload } from "./store-contract.ts";
+import type { Key, KeyState, Payload } from "./store-contract.ts";
 
 // mvccpb.KeyValue as gogo-proto marshals it, fields in number order, zero fields omitted:
 //
@@ -76,15 +76,36 @@ export function writeTombstone(into: Buffer, key: Key, at: number): number {
   return at;
 }
 
+function writeState(into: Buffer, { createRevision, modRevision, version }: KeyState, at: number): number {
+  into[at++] = tags.create;
+  at = writeVarint(into, createRevision, at);
+  into[at++] = tags.mod;
+  at = writeVarint(into, modRevision, at);
+  into[at++] = tags.version;
+  return writeVarint(into, version, at);
+}
+
+/** A key-value without value and lease. The key is the first `length` of `bytes`. */
+interface BareKey extends KeyState {
+  readonly key: { readonly bytes: Buffer; readonly length: number };
+}
+
+/** The most that `writeBareKey` writes besides the key: four tags, a length, and three safe integers. */
+export const bareKeyOverheadBytes: number = 4 + 5 + 3 * 8;
+
+/** Returns the end. */
+export function writeBareKey(into: Buffer, pair: BareKey, at: number): number {
+  const { bytes, length } = pair.key;
+  into[at++] = tags.key;
+  at = writeVarint(into, length, at);
+  if (length > shortKeyBytes) bytes.copy(into, at, 0, length);
+  else for (let i = 0; i < length; i++) into[at + i] = bytes[i]!;
+  return writeState(into, pair, at + length);
+}
+
 /** Writes exactly `keyValueBytes(pair)` bytes and returns the end. */
 export function writeKeyValue(into: Buffer, pair: KeyValueFields, at: number): number {
-  at = writeTombstone(into, pair.key, at);
-  into[at++] = tags.create;
-  at = writeVarint(into, pair.createRevision, at);
-  into[at++] = tags.mod;
-  at = writeVarint(into, pair.modRevision, at);
-  into[at++] = tags.version;
-  at = writeVarint(into, pair.version, at);
+  at = writeState(into, pair, writeTombstone(into, pair.key, at));
   if (pair.value.length > 0) {
     into[at++] = tags.value;
     at = writeVarint(into, pair.value.length, at);

@@ -1,8 +1,10 @@
-import { type Revision, recordEnd, recordPayloadStart } from "../backend/index.ts";
+import { blockBytesMax, type Revision, recordEnd, recordPayloadStart } from "../backend/index.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
 import { CompactedError, FutureRevisionError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { entryOf, type KeyIndex } from "./key-index.ts";
+import type { KeyWalk } from "./key-ranges.ts";
+import { bareKeyOverheadBytes, writeBareKey } from "./key-value.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { findRecord, type Page, type PageRef } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
@@ -30,17 +32,43 @@ export interface MissingPages {
   readonly pages: readonly PageRef[];
 }
 
+const noBytes: Buffer = Buffer.alloc(0);
+
 /** Collects payloads, or the missing pages that hold them. */
 export class PayloadCollector {
   readonly payloads: Payload[] = [];
   readonly missing = new Set<PageRef>();
   /** Bytes of the payloads and the missing pages. */
   bytes = 0;
+  /** Receives the payloads that are built from the index. Each slab is twice as large as the last, up to a page. */
+  #slab = noBytes;
+  #slabEnd = 0;
 
   add({ bytes }: Page, offset: number): void {
     const payload = { bytes, start: recordPayloadStart(offset), end: recordEnd(bytes, offset) };
     this.payloads.push(payload);
     this.bytes += payload.end - payload.start;
+  }
+
+  /**
+   * Adds the newest record of the walk's key without its value, which needs no page. The key must be alive.
+   * @returns false if the key has a lease, whose ID is not in the index
+   */
+  tryAddFromIndex(table: EntryTable, keys: KeyWalk): boolean {
+    const id = entryOf(keys.number);
+    if (table.isLeased(id)) return false;
+    const key = keys.readKey();
+    const bytesMax = key.length + bareKeyOverheadBytes;
+    if (this.#slabEnd + bytesMax > this.#slab.length) {
+      this.#slab = Buffer.allocUnsafe(Math.max(bytesMax, Math.min(2 * this.#slab.length, blockBytesMax)));
+      this.#slabEnd = 0;
+    }
+    const start = this.#slabEnd;
+    const pair = { key, createRevision: table.created(id), modRevision: table.mod(id), version: table.version(id) };
+    this.#slabEnd = writeBareKey(this.#slab, pair, start);
+    this.payloads.push({ bytes: this.#slab, start, end: this.#slabEnd });
+    this.bytes += this.#slabEnd - start;
+    return true;
   }
 
   addMissing(history: History, page: PageRef): void {
@@ -151,7 +179,8 @@ function walk(view: View, query: RangeQuery, { revision, limit, into }: Walk): n
     for (; !keys.isAtEnd && gathered < limit; keys.step()) {
       const id = entryOf(keys.number);
       if (!isAliveAt(table, id, revision)) continue;
-      gather(view, id, revision, into);
+      const isAdded = query.ignoresValues && table.mod(id) <= revision && into.tryAddFromIndex(table, keys);
+      if (!isAdded) gather(view, id, revision, into);
       gathered++;
     }
     if (keys.isAtEnd) return gathered;

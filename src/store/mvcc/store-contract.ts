@@ -35,6 +35,8 @@ export interface RangeQuery {
   readonly countOnly: boolean;
   /** Reads from the highest key down. @default false */
   readonly isDescending?: boolean;
+  /** Allows payloads without their values, most of which need no page. Some may still have one. @default false */
+  readonly ignoresValues?: boolean;
 }
 
 /** The result of a read that needs pages that are not in memory. Pass them to `Store.load` and repeat the read. */
@@ -224,7 +226,7 @@ export interface HeldHistory {
   count(query: RangeQuery): number;
   /** One step of a range. With `sizesOnly`, no page is needed, and only the lengths of the payloads are valid. */
   range(
-    range: OrderedBounds & Moment,
+    range: OrderedBounds & Moment & Pick<RangeQuery, "ignoresValues">,
     bounds: { readonly recordsMax: number; readonly sizesOnly: boolean },
   ): RangeStep | Missing;
   /** Reads the first few of `keys`, and at least one. The result has undefined for a key that is not alive. */

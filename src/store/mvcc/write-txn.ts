@@ -69,7 +69,7 @@ export class StoreWriteTxn implements WriteTxn {
     const version = previous + 1;
     const pair = { key, createRevision: created, modRevision: main, version, value, lease };
     const written = history.appendPut({ main, sub }, pair);
-    index.record(key, written, { created, version });
+    index.record(key, written, { created, version, isLeased: lease !== 0n });
     this.#recordChange(written, { kind: "put", key, isCreate: created === main });
   }
 
