@@ -5,14 +5,21 @@ const { isAscii } = require("node:buffer");
 const { channel } = require("node:diagnostics_channel");
 const { readFileSync } = require("node:fs");
 const { join, parse } = require("node:path");
+const { setFlagsFromString } = require("node:v8");
 const vm = require("node:vm");
 
-// Scripts run get, put and del most often, and a smaller bundle starts faster. It is used only if the command is
-// certain: each argument before it must be a flag with its value.
-const isKeyCommand = /^((--[\w-]+=|--(endpoints|cacert|cert|key|user)\0)[^\0]*\0)*(get|put|del)\0/;
+// Scripts run get, put, del and endpoint most often, and a smaller bundle starts faster. It is used only if the command
+// is certain: each argument before it must be a flag with its value.
+const isKeyCommand = /^((--[\w-]+=|--(endpoints|cacert|cert|key|user)\0)[^\0]*\0)*(get|put|del|endpoint)\0/;
 const { name: program } = parse(__filename);
 const name = program === "etcdctl" && isKeyCommand.test(process.argv.slice(2).join("\0")) ? "etcdctl-keys" : program;
 const filename = join(__dirname, `${name}.code`);
+
+// These are `lateNodeFlags` of src/platform/base/node-flags.ts. Node has to compile each of its modules that is loaded
+// after them, so those that nearly every run needs come first.
+const usualModules = program === "etcdctl" ? ["net", "timers/promises"] : ["crypto", "fs/promises", "net", "os", "zlib"];
+for (const module of usualModules) require(`node:${module}`);
+setFlagsFromString("--verify-snapshot-checksum --no-turbo-fast-api-calls");
 
 function savedBytecode() {
   try {

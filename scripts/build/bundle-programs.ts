@@ -46,13 +46,14 @@ const withoutSideEffects: Plugin = {
   },
 };
 
-/** Leaves out the handlers of all commands but get, put and del. start-program.cjs chooses this bundle for those. */
+/** Keeps only the handlers of get, put, del and endpoint. start-program.cjs chooses this bundle for those. */
 const onlyKeyCommands: Plugin = {
   name: "only-key-commands",
   setup({ onResolve }) {
     onResolve({ filter: /\.ts$/ }, ({ kind, path, importer }) => {
-      const isHandler = kind === "dynamic-import" && importer.includes("/bin/etcdctl/commands");
-      return isHandler && !importer.endsWith("/nested.ts") ? { path, external: true } : undefined;
+      const isHandler = kind === "dynamic-import" && /\/bin\/etcd[cu]tl\/commands/.test(importer);
+      const isKept = importer.endsWith("/nested.ts") || path.endsWith("/endpoint.ts");
+      return isHandler && !isKept ? { path, external: true } : undefined;
     });
   },
 };

@@ -3,7 +3,13 @@ import { spawnSync } from "node:child_process";
 import { copyFile, mkdir, readFile, realpath, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { insertNodeFlags, nodeFlags, nodeVariables, restoreNodeVariables } from "../../src/platform/base/index.ts";
+import {
+  earlyNodeFlags,
+  insertNodeFlags,
+  nodeFlags,
+  nodeVariables,
+  restoreNodeVariables,
+} from "../../src/platform/base/index.ts";
 import { writeBrokenOpensslConfig } from "../../test/support/openssl-config.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { launcher } from "./launcher.ts";
@@ -53,7 +59,8 @@ for (const kind of ["build", "npm"] as const) {
   });
 
   test(`the launcher of ${kind} passes the common flags to Node`, async (t) => {
-    assert.deepEqual(started([(await install(t, kind)).program]).flags, nodeFlags);
+    const expected = kind === "npm" ? nodeFlags : [...earlyNodeFlags, "--min-semi-space-size=4"];
+    assert.deepEqual(started([(await install(t, kind)).program]).flags, expected);
   });
 
   test(`the launcher of ${kind} keeps Node's variables and flags from Node, and saves the variables`, async (t) => {

@@ -1,12 +1,12 @@
 // The shell script that starts a program of a build or of a package. It costs 1 ms.
-import { nodeFlags, nodeVariables, savedVariablePrefix } from "../../src/platform/base/index.ts";
+import { earlyNodeFlags, nodeVariables, savedVariablePrefix } from "../../src/platform/base/index.ts";
 
 /**
  * Without executable memory, V8 dies of SIGTRAP before it runs any script, and no file in /proc shows that restriction.
  * So the server's launcher first starts an empty Node, which takes about 30 ms.
  */
 const jitCheck = `# shellcheck disable=SC3045
-if [ -z "$APPLIANCE_NODE_OPTIONS" ] && [ "$( (ulimit -c 0; "$lib/node" ${nodeFlags.join(" ")} -e 0 </dev/null; echo "$?") 2>/dev/null)" = 133 ]; then
+if [ -z "$APPLIANCE_NODE_OPTIONS" ] && [ "$( (ulimit -c 0; "$lib/node" ${earlyNodeFlags.join(" ")} -e 0 </dev/null; echo "$?") 2>/dev/null)" = 133 ]; then
   echo "Cannot start etcd: Node.js cannot allocate executable memory; set MemoryDenyWriteExecute=no in the unit" >&2
   exit 78
 fi
@@ -28,6 +28,8 @@ fi
  * @param home absolute path of lib/etcd where it is installed
  */
 export function launcher(program: string, home: string): string {
+  // With this much room, a short command ends before its first garbage collection.
+  const flags = program === "etcd" ? earlyNodeFlags : [...earlyNodeFlags, "--min-semi-space-size=4"];
   return `#!/bin/sh
 self=$0
 [ -h "$self" ] && self=$(command -p readlink -f -- "$self")
@@ -48,6 +50,6 @@ ${program === "etcd" ? jitCheck : ""}[ -z "$APPLIANCE_NODE_OPTIONS" ] || export 
 export UV_THREADPOOL_SIZE="\${UV_THREADPOOL_SIZE:-8}"
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-2}"
 export NODE_COMPILE_CACHE="$lib/compile-cache" NODE_COMPILE_CACHE_PORTABLE=1
-exec "$lib/node" ${nodeFlags.join(" ")} -- "$lib/${program}.js" "$@"
+exec "$lib/node" ${flags.join(" ")} -- "$lib/${program}.js" "$@"
 `;
 }

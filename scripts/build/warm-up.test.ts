@@ -4,7 +4,7 @@ import { copyFile, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { nodeFlags } from "../../src/platform/base/index.ts";
+import { earlyNodeFlags, nodeFlags } from "../../src/platform/base/index.ts";
 import { freeAddress } from "../../test/support/addresses.ts";
 import { EtcdProcess, loneMemberFlags } from "../../test/support/etcd-process.ts";
 import { ownCommand } from "../../test/support/own-command.ts";
@@ -51,7 +51,7 @@ test("damaged bytecode is ignored", async (t) => {
   const cache = `compile-cache/etcd-${process.version}`;
   const isRejected = async (bytecode: Buffer): Promise<boolean> => {
     await writeFile(join(copy, cache), bytecode);
-    const args = [...nodeFlags, "--import=./observer.mjs", "etcd.js", "--version"];
+    const args = [...earlyNodeFlags, "--import=./observer.mjs", "etcd.js", "--version"];
     const { status, stdout, stderr } = spawnSync(join(lib, "node"), args, { cwd: copy, encoding: "utf8" });
     assert.equal(status, 0, stderr);
     assert.match(stdout, /^etcd Version: /);
@@ -68,4 +68,18 @@ test("damaged bytecode is ignored", async (t) => {
     empty: Buffer.alloc(0),
   };
   for (const [damage, bytecode] of Object.entries(damaged)) assert.ok(await isRejected(bytecode), damage);
+});
+
+test("a program that is started without the late flags has them before its code runs", async (t) => {
+  const directory = await temporaryDirectory(t);
+  await copyFile(join(import.meta.dirname, "../../packaging/start-program.cjs"), join(directory, "etcdctl.cjs"));
+  // The tag is a hash of V8's version and flags.
+  const report = 'console.log(require("node:v8").cachedDataVersionTag())';
+  await writeFile(join(directory, "etcdctl.code"), report);
+  const readTag = (args: readonly string[]): number =>
+    Number.parseInt(spawnSync(process.execPath, args, { cwd: directory, encoding: "utf8" }).stdout, 10);
+  const tag = readTag([...earlyNodeFlags, "etcdctl.cjs"]);
+  assert.ok(tag > 0);
+  assert.equal(tag, readTag([...nodeFlags, "-e", report]));
+  assert.notEqual(tag, readTag([...earlyNodeFlags, "-e", report]));
 });

@@ -38,6 +38,7 @@ const warmUps: Readonly<Record<string, (endpoint: string) => readonly (readonly 
   etcd: () => [["--version"]],
   etcdctl: (endpoint) => [
     ["get", "key", "--endpoints", endpoint],
+    ["endpoint", "health", "--endpoints", endpoint],
     // This spelling runs the complete bundle, which the other commands use.
     ["-w", "simple", "get", "key", "--endpoints", endpoint],
     ["lease", "keep-alive", "1", "--once", "--endpoints", endpoint],
@@ -70,11 +71,12 @@ const pair = mvccpb.KeyValue.create({ key: Buffer.from("key"), value: Buffer.fro
 const range = RangeResponse.encode(RangeResponse.create({ kvs: [pair], count: 1 }));
 const renewal = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ id: 1n, ttl: 1n }));
 
-/** Responds to every gRPC call: with a key, or a renewed lease. */
+/** Responds to every gRPC call: with a key, a renewed lease, or no alarms. */
 async function startStubServer(): Promise<Http2Server> {
   const server = createServer();
   server.on("stream", (stream: ServerHttp2Stream, headers) => {
-    const message = headers[":path"]?.includes("Lease") ? renewal : range;
+    const path = headers[":path"] ?? "";
+    const message = path.includes("Lease") ? renewal : path.includes("Alarm") ? Buffer.alloc(0) : range;
     // A program may exit as soon as it has its response. Its exit code shows whether it got one.
     stream.on("error", () => undefined);
     const head = Buffer.alloc(5);
