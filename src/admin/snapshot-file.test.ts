@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdtemp, open, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { type FileHandle, mkdtemp, open, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -81,7 +81,7 @@ test("a missing or wrong checksum leaves no file", async (t) => {
 test("a full disk leaves no file", async (t) => {
   const { directory, path } = await place(t);
   const handle = await open(directory, "r");
-  t.mock.method(Object.getPrototypeOf(handle), "write", () =>
+  t.mock.method(Object.getPrototypeOf(handle), "writev", () =>
     Promise.reject(new Error("ENOSPC: no space left on device, write")),
   );
   await handle.close();
@@ -133,3 +133,36 @@ test("an error names a path that cannot be written to", async (t) => {
     new Error(`could not open ${path}.part (open ${path}.part: no such file or directory)`),
   );
 });
+
+/** A snapshot of several batches, which is synced during the transfer. */
+function largeSnapshot(): Buffer {
+  const pages = Buffer.alloc(20 << 20, "a pattern of an odd length.");
+  return Buffer.concat([pages, createHash("sha256").update(pages).digest()]);
+}
+
+async function fileHandlePrototype(): Promise<FileHandle> {
+  await using handle = await open(import.meta.filename);
+  return Object.getPrototypeOf(handle) as FileHandle;
+}
+
+test("a large snapshot is saved intact if writes are short", async (t) => {
+  const { path } = await place(t);
+  const prototype = await fileHandlePrototype();
+  const { writev } = prototype;
+  t.mock.method(prototype, "writev", function (this: FileHandle, buffers: Buffer[]) {
+    return writev.call(this, [Buffer.concat(buffers).subarray(0, 700_001)]);
+  });
+  const bytes = largeSnapshot();
+  await saveSnapshotFile(path, chunksOf(bytes, 32_768), quiet);
+  assert.ok(bytes.equals(await readFile(path)));
+});
+
+for (const operation of ["writev", "datasync"] as const) {
+  test(`a failed ${operation} during the transfer leaves no file`, async (t) => {
+    const { directory, path } = await place(t);
+    const mock = t.mock.method(await fileHandlePrototype(), operation).mock;
+    mock.mockImplementationOnce(() => Promise.reject(new Error("i/o error")));
+    await assert.rejects(saveSnapshotFile(path, chunksOf(largeSnapshot(), 32_768), quiet), /i\/o error/);
+    assert.deepEqual(await readdir(directory), []);
+  });
+}

@@ -11,6 +11,9 @@ const sumBytes = 32;
 const sectorBytes = 512;
 /** Only the owner may read the file, because a snapshot contains all secrets of the cluster. */
 const fileMode = 0o600;
+const batchBytes = 1 << 20;
+/** The file is synced during the transfer, so that the last sync has little left to write. */
+const unsyncedBytesMax = 16 << 20;
 
 interface SaveOptions {
   onOpened(partPath: string): void;
@@ -19,7 +22,8 @@ interface SaveOptions {
 }
 
 /**
- * Writes the chunks and returns their total size. If it fails, the file of that name is unchanged or absent.
+ * Writes the chunks and returns their total size. They must not change afterwards. If it fails, the file of that name
+ * is unchanged or absent.
  * @throws {Error}
  */
 export async function saveSnapshotFile(
@@ -71,15 +75,23 @@ async function isOwn(file: FileHandle, path: string): Promise<boolean> {
 async function writeChecked(file: FileHandle, chunks: AsyncIterable<Buffer>): Promise<number> {
   const hash = createHash("sha256");
   let bytes = 0;
+  const writer = new BatchedWriter(file);
   /** The last bytes received, which may be the checksum. */
-  let tail = Buffer.alloc(0);
-  for await (const chunk of chunks) {
-    await writeAll(file, chunk);
-    bytes += chunk.length;
-    const known = Buffer.concat([tail, chunk]);
-    const end = Math.max(0, known.length - sumBytes);
-    hash.update(known.subarray(0, end));
-    tail = known.subarray(end);
+  let tail: Buffer = Buffer.alloc(0);
+  try {
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      const isLong = chunk.length >= sumBytes;
+      if (isLong) hash.update(tail);
+      const known = isLong ? chunk : Buffer.concat([tail, chunk]);
+      const end = Math.max(0, known.length - sumBytes);
+      hash.update(known.subarray(0, end));
+      tail = known.subarray(end);
+      if (writer.add(chunk)) await writer.flush();
+    }
+    await writer.flush();
+  } finally {
+    await writer.settle();
   }
   if (bytes % sectorBytes !== sumBytes) {
     throw new Error(`sha256 checksum not found [bytes: ${bytes}]`);
@@ -92,9 +104,54 @@ async function writeChecked(file: FileHandle, chunks: AsyncIterable<Buffer>): Pr
   return bytes;
 }
 
-async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
-  for (let at = 0; at < bytes.length;) {
-    at += (await file.write(bytes, at)).bytesWritten;
+/** Collects a batch of chunks while the one before is written. */
+class BatchedWriter {
+  readonly #file: FileHandle;
+  #batch: Buffer[] = [];
+  #batchBytes = 0;
+  #unsyncedBytes = 0;
+  #writing: Promise<void> = Promise.resolve();
+  #syncing: Promise<void> = Promise.resolve();
+
+  constructor(file: FileHandle) {
+    this.#file = file;
+  }
+
+  /** @returns whether the batch is full */
+  add(chunk: Buffer): boolean {
+    this.#batch.push(chunk);
+    this.#batchBytes += chunk.length;
+    return this.#batchBytes >= batchBytes;
+  }
+
+  /** Waits for the previous write, and starts the next one. */
+  async flush(): Promise<void> {
+    await this.#writing;
+    this.#unsyncedBytes += this.#batchBytes;
+    this.#writing = this.#write(this.#batch);
+    // The next `flush` or `settle` reports a failure.
+    this.#writing.catch(() => undefined);
+    this.#batch = [];
+    this.#batchBytes = 0;
+  }
+
+  /** Waits for all operations. The kernel reports a failed sync only once, so none may be ignored. */
+  async settle(): Promise<void> {
+    await this.#writing;
+    await this.#syncing;
+  }
+
+  async #write(batch: Buffer[]): Promise<void> {
+    while (batch.length > 0) {
+      const { bytesWritten } = await this.#file.writev(batch);
+      const isWhole = bytesWritten === batch.reduce((sum, { length }) => sum + length, 0);
+      batch = isWhole ? [] : [Buffer.concat(batch).subarray(bytesWritten)];
+    }
+    if (this.#unsyncedBytes < unsyncedBytesMax) return;
+    this.#unsyncedBytes = 0;
+    await this.#syncing;
+    this.#syncing = this.#file.datasync();
+    this.#syncing.catch(() => undefined);
   }
 }
 
