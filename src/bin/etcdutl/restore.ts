@@ -34,6 +34,7 @@ import {
   restoreAsOwner,
   type StoreStatus,
   statusOf,
+  summarizeFile,
   unfinishedPath,
 } from "../../store/datadir/index.ts";
 import { isOccupied } from "../../store/datadir/layout/index.ts";
@@ -85,7 +86,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
   try {
     if (io.stderr.isTerminal) report("verifying the snapshot");
     await checkHash(file, flags.bool("skip-hash-check"));
-    const { revision, totalKeys, totalBytes } = await statusOf(file.bolt);
+    const { revision, totalKeys, totalBytes } = await summarizeFile(file.bolt);
     const bump = flags.integer("bump-revision");
     report(
       `restoring ${basename(path)}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}, written at ${file.writtenAt.toISOString()}; later writes to the cluster are not included`,

@@ -1,6 +1,6 @@
 // The steps of a member's start, in their order. docs/internals/request-paths.md has a summary.
 import { channel } from "node:diagnostics_channel";
-import { accelerateCrc32c, applianceCommit, applianceVersion, type Clock } from "../../platform/base/index.ts";
+import { applianceCommit, applianceVersion, type Clock } from "../../platform/base/index.ts";
 import {
   ignoredLineWarnings,
   listFeatures,
@@ -21,6 +21,7 @@ import {
   SystemdNotify,
   stallCheckMsMax,
 } from "../../platform/host/index.ts";
+import { loadNativeCrc32c } from "../../store/backend/index.ts";
 import { listPinned, lockDataDir } from "../../store/datadir/layout/index.ts";
 import type { Member } from "../core/index.ts";
 import { FullClusterError } from "../join/index.ts";
@@ -99,10 +100,8 @@ async function prepareProcess(resolution: RunResolution, deps: StartDeps) {
   const logger = log.logger("server/startup/run-member.ts");
   describeStart(resolution, logger);
   limitGarbage();
-  // npm installs the package's binary as an optional dependency, so it may be missing.
-  await import("@node-rs/crc32").then(
-    ({ crc32c }) => accelerateCrc32c(crc32c),
-    (error: unknown) => logger.warn("cannot load the native CRC-32C; using a slower one", { error: String(error) }),
+  await loadNativeCrc32c().catch((error: unknown) =>
+    logger.warn("cannot load the native CRC-32C; using a slower one", { error: String(error) }),
   );
   if (settings.proxy !== "off") {
     const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };

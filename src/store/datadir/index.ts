@@ -43,7 +43,7 @@ export { replaceMember, resumeReplacement } from "./replace-member.ts";
 export { firstMembers, parseFirstMembers, restoreAsOwner } from "./restore-member.ts";
 export { type AuthState, readSnapshotAuth } from "./snapshot-auth.ts";
 export { openBackendInPlace } from "./stopped-backend.ts";
-export { checkHash, hashOfFile, type StoreStatus, statusOf } from "./store-file.ts";
+export { checkHash, hashOfFile, type StoreStatus, statusOf, summarizeFile } from "./store-file.ts";
 export { readMemberAccounts, readSnapshotAccounts, type StoredAccounts } from "./stored-accounts.ts";
 export { isV2Backup } from "./v2-backup.ts";
 export { isWrittenSinceRestore } from "./written-since-restore.ts";

@@ -28,7 +28,7 @@ import { toConfState } from "./copied-log.ts";
 import { type MemberTools, sha1 } from "./data-dir.ts";
 import { fillAsOwner, isOwnFile, isPinned, listPinned, memberPaths } from "./layout/index.ts";
 import { fillDisks, hasDisks, makeDirectory } from "./new-directory.ts";
-import { checkSameStore } from "./store-file.ts";
+import { checkSameBuckets } from "./store-file.ts";
 
 interface MemberRestore {
   readonly file: BoltFile;
@@ -121,7 +121,7 @@ async function restoreStore(
   await fillStore(path, from, {
     tools,
     async change(backend: Backend) {
-      await checkSameStore(file, backend, { ...tools, leftOut: leftOutOfRestore });
+      await checkSameBuckets(file, backend, { ...tools, leftOut: leftOutOfRestore });
       const chosen = (await change?.(backend)) ?? first;
       const membership = await loadMembership({ backend });
       for (const member of chosen.members) membership.applyConfiguration({ kind: "add", member });

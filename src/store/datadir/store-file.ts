@@ -5,9 +5,9 @@ import type { FileHandle } from "node:fs/promises";
 import { type Clock, crc32c, type Logger } from "../../platform/base/index.ts";
 import { openTrusted } from "../../platform/host/index.ts";
 import { type BoltFile, openBolt } from "../backend/bolt/index.ts";
-import { type Backend, type Bucket, buckets } from "../backend/index.ts";
+import { type Backend, type Bucket, buckets, loadNativeCrc32c } from "../backend/index.ts";
 import { lineageKey } from "../membership/index.ts";
-import { hashRevisionEntries, openStore } from "../mvcc/index.ts";
+import { checksumRevisionEntries, hashRevisionEntries, openStore } from "../mvcc/index.ts";
 import { isFirstAuthRevision, ownMetaKeys, readMeta } from "../snapshot/index.ts";
 
 const sumBytes = 32;
@@ -26,6 +26,7 @@ export interface StoreFile {
 
 /** @throws {Error} describing the actual file type, {BoltError} or the system's error */
 export async function openStoreFile(path: string): Promise<StoreFile> {
+  await loadNativeCrc32c().catch(() => undefined);
   const handle = await openTrusted(path);
   try {
     const { size: sizeBytes, mtime: writtenAt } = await handle.stat();
@@ -33,7 +34,7 @@ export async function openStoreFile(path: string): Promise<StoreFile> {
     const pagesBytes = hasSum ? sizeBytes - sumBytes : sizeBytes;
     const bolt = await openBolt({
       sizeBytes: pagesBytes,
-      read: (offset, length) => readExactly(handle, offset, length),
+      read: (offset, length) => readInto(handle, Buffer.allocUnsafeSlow(length), offset),
     }).catch(async (error: unknown) => {
       const other = await describeFileType(handle);
       throw other === undefined ? error : new Error(`${path} is not a snapshot: ${other}`);
@@ -59,8 +60,8 @@ export async function checkHash(file: StoreFile, isSkipped: boolean): Promise<vo
   await file.checkSum();
 }
 
-async function readExactly(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
-  const bytes = Buffer.allocUnsafeSlow(length);
+async function readInto(handle: FileHandle, bytes: Buffer, offset: number): Promise<Buffer> {
+  const { length } = bytes;
   for (let at = 0; at < length;) {
     const { bytesRead } = await handle.read(bytes, at, length - at, offset + at);
     if (bytesRead === 0) throw new Error(`Unexpected end of file at byte ${offset + at}`);
@@ -71,11 +72,19 @@ async function readExactly(handle: FileHandle, offset: number, length: number): 
 
 async function checkSum(handle: FileHandle, path: string, pagesBytes: number): Promise<void> {
   const hash = createHash("sha256");
-  for (let at = 0; at < pagesBytes; at += copyBlockBytes) {
-    hash.update(await readExactly(handle, at, Math.min(copyBlockBytes, pagesBytes - at)));
+  // Two buffers alternate, so that one is filled while the other is hashed.
+  const buffers = [Buffer.allocUnsafeSlow(copyBlockBytes), Buffer.allocUnsafeSlow(copyBlockBytes)];
+  const read = (block: number): Promise<Buffer> => {
+    const at = block * copyBlockBytes;
+    return readInto(handle, buffers[block % 2]!.subarray(0, Math.max(0, pagesBytes - at)), at);
+  };
+  for (let block = 0, bytes = await read(0); bytes.length > 0;) {
+    const next = read(++block);
+    hash.update(bytes);
+    bytes = await next;
   }
   const found = hash.digest();
-  const expected = await readExactly(handle, pagesBytes, sumBytes);
+  const expected = await readInto(handle, Buffer.alloc(sumBytes), pagesBytes);
   if (found.equals(expected)) return;
   throw new Error(`expected sha256 ${expected.toString("hex")}, got ${found.toString("hex")}: ${path} is damaged`);
 }
@@ -156,18 +165,29 @@ export interface StoreStatus {
 /** Reads the whole file. @throws {BoltError} if it breaks its format */
 export async function statusOf(bolt: BoltFile): Promise<StoreStatus> {
   let hash = 0;
+  const summary = await summarize(bolt, async (name) => {
+    const { crc, count } = await bolt.checksum(name, crc32c(hash, Buffer.from(name)));
+    hash = crc;
+    return count;
+  });
+  return { hash, ...summary };
+}
+
+/** Like `statusOf`, without the hash. A later `checkSameBuckets` reuses its pass over the file. */
+export function summarizeFile(bolt: BoltFile): Promise<Omit<StoreStatus, "hash">> {
+  return summarize(bolt, async (name) => (await bolt.checksum(name)).count);
+}
+
+async function summarize(
+  bolt: BoltFile,
+  count: (bucket: string) => Promise<number>,
+): Promise<Omit<StoreStatus, "hash">> {
+  const names = await bolt.bucketNames();
   let totalKeys = 0;
-  let revision = 0n;
-  for (const name of await bolt.bucketNames()) {
-    hash = crc32c(hash, Buffer.from(name));
-    for await (const pairs of bolt.pairs(name)) {
-      for (const { key, value } of pairs) hash = crc32c(crc32c(hash, key), value);
-      totalKeys += pairs.length;
-      const last = pairs.at(-1)!.key;
-      if (name === "key" && last.length >= 8) revision = last.readBigUInt64BE();
-    }
-  }
-  return { hash, revision, totalKeys, totalBytes: bolt.usedBytes };
+  for (const name of names) totalKeys += await count(name);
+  const last = names.includes("key") ? await bolt.last("key") : undefined;
+  const revision = last !== undefined && last.key.length >= 8 ? last.key.readBigUInt64BE() : 0n;
+  return { revision, totalKeys, totalBytes: bolt.usedBytes };
 }
 
 // Compares a store of the appliance with a bbolt file: both sides are read independently, and their hashes must agree.
@@ -190,20 +210,37 @@ export interface VerifiedStore {
   readonly liveKeys: number;
 }
 
-/** @returns the common hash @throws {Error} naming the bucket that differs */
-export async function checkSameStore(
+/**
+ * Compares the checksums of all buckets. That of `key` covers every record, including those that HashKV skips.
+ * @throws {Error} naming the bucket that differs
+ */
+export async function checkSameBuckets(
   file: BoltFile,
   backend: Backend,
-  { clock, logger, leftOut = [] }: Comparison,
-): Promise<VerifiedStore> {
+  { logger, leftOut = [] }: Comparison,
+): Promise<void> {
   logger.info("comparing the stores");
   const names = await file.bucketNames();
   for (const bucket of buckets) {
-    if (bucket === "key" || leftOut.includes(bucket)) continue;
-    const ofFile = names.includes(bucket) ? await bucketChecksum(bucket, file.pairs(bucket)) : 0;
-    const ofStore = await bucketChecksum(bucket, backend.entries(bucket));
-    if (ofFile !== ofStore) throw mismatchError(`bucket ${bucket}`, ofFile, ofStore);
+    if (leftOut.includes(bucket)) continue;
+    const isInFile = names.includes(bucket);
+    const [ofFile, ofStore] = await Promise.all(
+      bucket === "key"
+        ? [isInFile ? file.checksum(bucket).then(({ crc }) => crc) : 0, checksumRevisionEntries(backend.history)]
+        : [isInFile ? bucketChecksum(bucket, file.pairs(bucket)) : 0, bucketChecksum(bucket, backend.entries(bucket))],
+    );
+    if (ofFile !== ofStore) throw mismatchError(`bucket ${bucket}`, ofFile!, ofStore!);
   }
+}
+
+/**
+ * Opens the backend as a member would, and compares its HashKV and its other buckets.
+ * @returns the common hash
+ * @throws {Error} naming what differs
+ */
+export async function checkSameStore(file: BoltFile, backend: Backend, comparison: Comparison): Promise<VerifiedStore> {
+  const { clock, leftOut = [] } = comparison;
+  await checkSameBuckets(file, backend, { ...comparison, leftOut: [...leftOut, "key"] });
   const store = await openStore({ backend, clock, pageCacheBytesMax });
   try {
     const ofStore = await store.hashKv(0);

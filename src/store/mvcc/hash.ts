@@ -2,6 +2,7 @@ import { crc32c, type Slicer } from "../../platform/base/index.ts";
 import {
   type BackendSnapshot,
   buckets,
+  type HistoryLog,
   type HistoryView,
   type Revision,
   recordEnd,
@@ -67,6 +68,19 @@ export async function hashRecords({ index, history, slicer }: HashTarget, range:
       crc = hashChunk(crc, records, range);
       if (slicer.isDue) await slicer.pause();
     }
+    return crc;
+  } finally {
+    await view.close();
+  }
+}
+
+/** The CRC-32C of all keys and values that `revisionEntries` yields for the history. */
+export async function checksumRevisionEntries(history: HistoryLog): Promise<number> {
+  const all = { revision: Number.POSITIVE_INFINITY, compactRevision: neverCompacted, keepsTombstone: false };
+  const view = history.view();
+  try {
+    let crc = 0;
+    for await (const records of freedAfterUse(view.records())) crc = hashChunk(crc, records, all);
     return crc;
   } finally {
     await view.close();
@@ -263,7 +277,7 @@ function parseRevisionKey(key: Buffer): RevisionRecord {
   const isTombstone = key.length === etcdRevisionBytes + 1 && key.at(-1) === tombstoneMark;
   const revision = readEtcdRevision(isTombstone ? key.subarray(0, etcdRevisionBytes) : key);
   if (revision === undefined) throw new RevisionPairError("its key is not a revision", key);
-  return { ...revision, isTombstone };
+  return { main: revision.main, sub: revision.sub, isTombstone };
 }
 
 function decodeKey(key: Buffer, value: Buffer, { isTombstone }: RevisionRecord): string {

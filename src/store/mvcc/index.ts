@@ -1,6 +1,6 @@
 export { bumpRevision } from "./compaction.ts";
 export { CompactedError, CorruptPageError, FutureRevisionError } from "./errors.ts";
-export { hashRevisionEntries } from "./hash.ts";
+export { checksumRevisionEntries, hashRevisionEntries } from "./hash.ts";
 export {
   decodeKeyValue,
   payloadKey,

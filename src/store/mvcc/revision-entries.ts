@@ -14,7 +14,7 @@ import {
   writeRecordHeader,
 } from "../backend/index.ts";
 import { RevisionPairError } from "./errors.ts";
-import { isBlank, readPutHead, readTombstone } from "./key-value.ts";
+import { isBlank, type RecordHead, readDeletion, readPut } from "./key-value.ts";
 import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
 import {
   compareRevisions,
@@ -117,6 +117,8 @@ class ChunkImporter implements RevisionImporter {
   readonly #append: (records: Buffer) => void;
   /** Gaps in the history are allowed up to this revision, because compaction removes records. */
   readonly #compactRevision: number;
+  /** Only the validity of a record matters, so this is never read. */
+  readonly #head: RecordHead = { keyStart: 0, keyEnd: 0, created: 0, version: 0, isLeased: false };
   #slab = Buffer.alloc(0);
   #length = 0;
   #last: Revision = { main: 0, sub: -1 };
@@ -138,8 +140,8 @@ class ChunkImporter implements RevisionImporter {
     const recordBytes = recordHeaderBytes + value.length;
     if (this.#length + recordBytes > this.#slab.length) this.#begin(recordBytes);
     const at = this.#length;
-    writeRecordHeader(this.#slab, at, { ...revision, isTombstone, length: value.length });
-    value.copy(this.#slab, at + recordHeaderBytes);
+    writeRecordHeader(this.#slab, at, { main: revision.main, sub: revision.sub, isTombstone, length: value.length });
+    this.#slab.set(value, at + recordHeaderBytes);
     this.#length += recordBytes;
   }
 
@@ -163,9 +165,9 @@ class ChunkImporter implements RevisionImporter {
 
   #isRecord(value: Buffer, revision: Revision, isTombstone: boolean): boolean {
     const payload = { bytes: value, start: 0, end: value.length };
-    if (isTombstone) return readTombstone(payload) !== undefined;
+    if (isTombstone) return readDeletion(payload, this.#head);
     if (isBlank(payload, revision.main, this.#compactRevision)) return true;
-    return readPutHead(payload)?.modRevision === revision.main;
+    return readPut(payload, this.#head) === revision.main;
   }
 
   end(): void {

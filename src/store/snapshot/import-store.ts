@@ -10,7 +10,7 @@ import { createRevisionImporter } from "../mvcc/index.ts";
 import { SnapshotRejectedError } from "./errors.ts";
 import { indexKey, ownMetaKeys, readMeta, v2PositionKey } from "./file-meta.ts";
 
-/** An import commits a batch at this size. That is about 20,000 leases, which block the event loop for about 20 ms. */
+/** An import writes a batch at this size. That is about 20,000 leases, which block the event loop for about 20 ms. */
 const importBatchBytes = 2 * 1024 * 1024;
 
 export interface StoreImport {
@@ -87,19 +87,31 @@ function checkIndex(stored: Buffer | undefined, snapshotIndex: number): void {
   );
 }
 
+/**
+ * The records are committed at once, in sealed segments. A commit in between would also write the heads and the
+ * directory of an unsealed segment to LevelDB, and the next start would have to verify all those obsolete copies.
+ */
 async function importKeys(
-  { file }: StoreImport,
+  { file, backend }: StoreImport,
   { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },
 ): Promise<void> {
   const importer = createRevisionImporter({
     append: (records) => writer.append(records),
     meta: (key) => meta.get(`${key}`),
   });
-  for await (const pairs of file.pairs("key")) {
-    for (const { key, value } of pairs) importer.add(key, value);
-    await writer.rest();
+  await writer.settle();
+  const release = backend.hold();
+  try {
+    for await (const pairs of file.pairs("key")) {
+      for (const { key, value } of pairs) importer.add(key, value);
+      await writer.rest(() => backend.spill());
+    }
+    importer.end();
+    backend.history.seal();
+    await writer.settle();
+  } finally {
+    release();
   }
-  importer.end();
 }
 
 /**
@@ -144,14 +156,20 @@ class SlicedWriter {
       this.#backend.put(bucket, Buffer.from(key), Buffer.from(value));
       this.#gatheredBytes += pairOverheadBytes + key.length + value.length;
     }
-    await this.rest();
+    await this.rest(() => this.#backend.commit());
   }
 
-  async rest(): Promise<void> {
+  /** Waits for the write in progress. */
+  settle(): Promise<void> {
+    return this.#writing;
+  }
+
+  /** Starts `write` if a batch is full. */
+  async rest(write: () => Promise<void>): Promise<void> {
     if (this.#gatheredBytes > importBatchBytes) {
       await this.#writing;
       this.#gatheredBytes = 0;
-      this.#writing = this.#backend.commit();
+      this.#writing = write();
       // A failure is reported to the caller that awaits the batch, or else by the commit that ends the import.
       this.#writing.catch(() => undefined);
     }

@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crc32c } from "../../../platform/base/index.ts";
 import { fc } from "../../../platform/base/testing/fast-check.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import type { BoltSource } from "./blocks.ts";
-import { openBolt } from "./bolt-file.ts";
+import { type BoltFile, openBolt } from "./bolt-file.ts";
 import { BoltError, type BoltErrorCode } from "./errors.ts";
 import { writePageHeader, writeUint64 } from "./format.ts";
+import { blockBytes } from "./limits.ts";
 import { type Meta, readMeta, writeMeta } from "./meta.ts";
 import { planBolt } from "./plan-bolt.ts";
 import { bucketOf, bytesOf, numberedPairs, pair, pairsOf, sourceOf } from "./testing/fixture.ts";
@@ -263,5 +265,59 @@ test("the last record of a bucket is found in small, deep and empty trees", asyn
     const file = await openBolt(sourceOf(await bytesOf(image)));
     assert.deepEqual((await file.last("b"))?.key, pairs.at(-1)?.key);
     assert.equal(file.usedBytes, image.sizeBytes);
+  }
+});
+
+async function assertChecksumOfPairs(opened: BoltFile, bucket: string): Promise<void> {
+  const pairs = await pairsOf(opened, bucket);
+  for (const previous of [0, 77, 77, 0]) {
+    const expected = pairs.reduce((sum, { key, value }) => crc32c(crc32c(sum, key), value), previous);
+    const { crc, count } = await opened.checksum(bucket, previous);
+    assert.deepEqual({ crc, count }, { crc: expected, count: pairs.length });
+  }
+}
+
+test("the checksum of a bucket is that of its pairs, even if a leaf has gaps", async () => {
+  const file = await image();
+  for (const bucket of ["key", "lease"]) await assertChecksumOfPairs(await openBolt(sourceOf(file)), bucket);
+  // This shortens the second value of the first leaf.
+  file.writeUInt32LE(7, 3 * pageBytes + 32 + 12);
+  await assertChecksumOfPairs(await openBolt(sourceOf(file)), "key");
+});
+
+test("the keys of a leaf are in order exactly if Buffer.compare says so", async () => {
+  const keys = ["a", "a\0", "a\xff", "ab", "b", "\x80", "\xff\xff"].map((key) => Buffer.from(key, "latin1"));
+  for (const first of keys) {
+    for (const second of keys) {
+      const placeholders = [first, second].map((key, n) => ({ key: Buffer.alloc(key.length, n), value: Buffer.of(1) }));
+      const file = await bytesOf(
+        await planBolt([bucketOf("key", placeholders)], { clock: new ManualClock(), pageBytes }),
+      );
+      Buffer.concat([first, Buffer.of(1), second]).copy(file, 3 * pageBytes + 48);
+      if (first.compare(second) < 0) await readAll(file);
+      else await assert.rejects(readAll(file), refused("corrupt", /element 1 out of order/));
+    }
+  }
+});
+
+test("a block that is read ahead is read once, and its failure surfaces only if it is needed", async () => {
+  const pairs = numberedPairs(5_000, 1_000);
+  const file = await bytesOf(await planBolt([bucketOf("key", pairs)], { clock: new ManualClock() }));
+  const blocks: number[] = [];
+  let failing = -1;
+  const source: BoltSource = {
+    sizeBytes: file.length,
+    async read(offset, length) {
+      if (length === blockBytes) blocks.push(offset / blockBytes);
+      if (offset === failing * blockBytes) throw new Error("unreadable");
+      return file.subarray(offset, offset + length);
+    },
+  };
+  assert.deepEqual(await pairsOf(await openBolt(source), "key"), pairs);
+  assert.deepEqual(blocks, [...new Set(blocks)]);
+  failing = 3;
+  await assert.rejects(pairsOf(await openBolt(source), "key"), /unreadable/);
+  for await (const chunk of (await openBolt(source)).pairs("key")) {
+    if (chunk[0]!.key.readUInt32BE(4) > 2_000) break;
   }
 });

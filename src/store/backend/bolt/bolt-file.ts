@@ -2,11 +2,16 @@ import { Blocks, type BoltSource } from "./blocks.ts";
 import type { BoltPair } from "./bucket.ts";
 import { BoltError } from "./errors.ts";
 import { bucketHeaderBytes, metaBytes, pageHeaderBytes, readUint64 } from "./format.ts";
-import { bucketsMax, chunkBytes, pageBytesMax, pageBytesMin } from "./limits.ts";
+import type { Leaf, LeafElement } from "./leaf.ts";
+import { bucketsMax, pageBytesMax, pageBytesMin } from "./limits.ts";
 import { type Meta, readMeta } from "./meta.ts";
-import type { LeafElement } from "./pages.ts";
 import { type BoltPage, corrupt, inlinePage, Pages } from "./pages.ts";
 import { findInTree, lastInTree, treeLeaves } from "./tree.ts";
+
+interface BucketSum {
+  readonly crc: number;
+  readonly count: number;
+}
 
 /**
  * A bbolt file that nobody writes to meanwhile. Returned keys and values are views of larger buffers, up to 1 MiB or
@@ -19,6 +24,7 @@ export class BoltFile {
   readonly usedBytes: number;
   readonly #pages: Pages;
   readonly #meta: Meta;
+  readonly #sums = new Map<string, BucketSum & { readonly previous: number }>();
 
   constructor(blocks: Blocks, meta: Meta) {
     this.pageBytes = meta.pageBytes;
@@ -30,8 +36,10 @@ export class BoltFile {
   /** Returns the bucket names in byte order, decoded as UTF-8. */
   async bucketNames(): Promise<string[]> {
     const names: string[] = [];
-    for await (const elements of treeLeaves(this.#pages, await this.#rootPage())) {
-      for (const { key, isBucket } of elements) if (isBucket) names.push(key.toString());
+    for await (const leaves of treeLeaves(this.#pages, await this.#rootPage())) {
+      for (const { key, isBucket } of leaves.flatMap((leaf) => leaf.elements())) {
+        if (isBucket) names.push(key.toString());
+      }
       if (names.length > bucketsMax) {
         throw new BoltError("limit", `Cannot read the bbolt file: more than ${bucketsMax} buckets`);
       }
@@ -57,22 +65,42 @@ export class BoltFile {
    * @throws {BoltError} "no-bucket"; "unsupported" for a nested bucket, of which etcd has none.
    */
   async *pairs(bucket: string): AsyncGenerator<readonly BoltPair[], void> {
-    let chunk: BoltPair[] = [];
-    let bytes = 0;
-    for await (const elements of treeLeaves(this.#pages, await this.#bucketPage(bucket))) {
-      for (const element of elements) {
-        chunk.push(plain(element, bucket));
-        bytes += element.key.length + element.value.length;
-      }
-      if (bytes < chunkBytes) continue;
-      yield chunk;
-      chunk = [];
-      bytes = 0;
+    for await (const leaves of this.#leaves(bucket)) {
+      const chunk: BoltPair[] = [];
+      for (const leaf of leaves) for (let n = 0; n < leaf.count; n++) chunk.push(leaf.element(n));
+      if (chunk.length > 0) yield chunk;
     }
-    if (chunk.length > 0) yield chunk;
   }
 
-  #rootPage(): Promise<BoltPage> {
+  /**
+   * Continues a CRC-32C over the keys and values that `pairs` yields, and counts them. The last result for each bucket
+   * is kept, so that a repeated call reads nothing.
+   * @throws {BoltError} like `pairs`
+   */
+  async checksum(bucket: string, previous = 0): Promise<BucketSum> {
+    const known = this.#sums.get(bucket);
+    if (known?.previous === previous) return known;
+    let crc = previous;
+    let count = 0;
+    for await (const leaves of this.#leaves(bucket)) {
+      for (const leaf of leaves) {
+        crc = leaf.checksum(crc);
+        count += leaf.count;
+      }
+    }
+    const sum = { previous, crc, count };
+    this.#sums.set(bucket, sum);
+    return sum;
+  }
+
+  async *#leaves(bucket: string): AsyncGenerator<readonly Leaf[], void> {
+    for await (const leaves of treeLeaves(this.#pages, await this.#bucketPage(bucket))) {
+      if (leaves.some(({ hasBuckets }) => hasBuckets)) throw nestedBucket(bucket);
+      yield leaves;
+    }
+  }
+
+  async #rootPage(): Promise<BoltPage> {
     return this.#pages.read(this.#meta.rootPage, "the meta page");
   }
 
@@ -94,7 +122,11 @@ export class BoltFile {
 
 function plain(element: LeafElement, bucket: string): BoltPair {
   if (!element.isBucket) return element;
-  throw new BoltError("unsupported", `Cannot read the bbolt file: a bucket within bucket ${bucket}`);
+  throw nestedBucket(bucket);
+}
+
+function nestedBucket(bucket: string): BoltError {
+  return new BoltError("unsupported", `Cannot read the bbolt file: a bucket within bucket ${bucket}`);
 }
 
 /**

@@ -1,7 +1,6 @@
 import type { Blocks } from "./blocks.ts";
-import type { BoltPair } from "./bucket.ts";
 import { BoltError } from "./errors.ts";
-import { bucketElementFlag, elementBytes, type PageKind, pageHeaderBytes, pageKinds, readUint64 } from "./format.ts";
+import { elementBytes, type PageKind, pageHeaderBytes, pageKinds, readUint64 } from "./format.ts";
 import { pageRunBytesMax } from "./limits.ts";
 import type { Meta } from "./meta.ts";
 
@@ -29,14 +28,22 @@ export class Pages {
     this.#meta = meta;
   }
 
-  /** @param from Describes the referring page or bucket in error messages. */
-  async read(id: number, from: string): Promise<BoltPage> {
+  /**
+   * The result is a promise only if the page is not cached, because a scan visits hundreds of pages in each block.
+   * @param from Describes the referring page or bucket in error messages.
+   */
+  read(id: number, from: string): BoltPage | Promise<BoltPage> {
     const { pageBytes, pageCount } = this.#meta;
     if (id < 2 || id >= pageCount) {
       throw corrupt(from, `a reference to page ${id}; expected 2 to ${pageCount - 1}`);
     }
+    const first = this.#blocks.read(id * pageBytes, pageBytes);
+    return first instanceof Promise ? first.then((bytes) => this.#parse(id, bytes)) : this.#parse(id, first);
+  }
+
+  #parse(id: number, first: Buffer): BoltPage | Promise<BoltPage> {
+    const { pageBytes, pageCount } = this.#meta;
     const place = `page ${id}`;
-    const first = await this.#blocks.read(id * pageBytes, pageBytes);
     const foundId = readUint64(first, 0);
     if (foundId !== id) throw corrupt(place, `the number ${foundId}`);
     const overflow = first.readUInt32LE(12);
@@ -52,7 +59,8 @@ export class Pages {
     }
     const kind = readTreeKind(first, place);
     const count = readElementCount(first, runBytes, place);
-    const bytes = overflow === 0 ? first : await this.#blocks.read(id * pageBytes, runBytes);
+    const bytes = overflow === 0 ? first : this.#blocks.read(id * pageBytes, runBytes);
+    if (bytes instanceof Promise) return bytes.then((run) => ({ place, kind, count, bytes: run }));
     return { place, kind, count, bytes };
   }
 }
@@ -82,35 +90,10 @@ function readElementCount(header: Buffer, runBytes: number, place: string): numb
   return count;
 }
 
-/** An element of a leaf. Key and value are views of the page. */
-export interface LeafElement extends BoltPair {
-  /** The value is a bucket. */
-  readonly isBucket: boolean;
-}
-
 /** An element of a branch. The key is a view of the page. */
 export interface BranchElement {
   readonly key: Buffer;
   readonly pageId: number;
-}
-
-/** Parses a leaf's elements, and checks that they lie within the page and are in key order. */
-export function leafElements({ bytes, count, place }: BoltPage): LeafElement[] {
-  const elements: LeafElement[] = [];
-  let last: Buffer | undefined;
-  for (let n = 0; n < count; n++) {
-    const at = pageHeaderBytes + n * elementBytes;
-    const keyStart = at + bytes.readUInt32LE(at + 4);
-    const keyEnd = keyStart + bytes.readUInt32LE(at + 8);
-    const valueEnd = keyEnd + bytes.readUInt32LE(at + 12);
-    if (valueEnd > bytes.length) throw outside(place, n);
-    const key = bytes.subarray(keyStart, keyEnd);
-    if (last !== undefined && last.compare(key) >= 0) throw outOfOrder(place, n);
-    last = key;
-    const isBucket = (bytes.readUInt32LE(at) & bucketElementFlag) !== 0;
-    elements.push({ key, value: bytes.subarray(keyEnd, valueEnd), isBucket });
-  }
-  return elements;
 }
 
 /** Parses a branch's elements, and checks that there are some, that they lie within the page and are in key order. */
@@ -131,10 +114,10 @@ export function branchElements({ bytes, count, place }: BoltPage): BranchElement
   return elements;
 }
 
-function outside(place: string, n: number): Error {
+export function outside(place: string, n: number): Error {
   return corrupt(place, `an element, ${n}, that lies outside of it`);
 }
 
-function outOfOrder(place: string, n: number): Error {
+export function outOfOrder(place: string, n: number): Error {
   return corrupt(place, `element ${n} out of order`);
 }

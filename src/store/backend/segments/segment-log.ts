@@ -52,6 +52,8 @@ export interface HistoryLog {
   append(records: Buffer, isNewBlock: boolean): Segment;
   /** Appends any number of whole records, cutting them into new blocks. */
   appendBlocks(records: Buffer): void;
+  /** Seals the segment that receives appends, if it has records. The next append must begin a new block. */
+  seal(): void;
   /** Removes a live record, and returns its size. The space is returned later, by garbage collection. */
   remove(main: number, sub: number): number;
   isRemoved(main: number, sub: number): boolean;
@@ -171,14 +173,17 @@ export class SegmentLog implements HistoryLog {
   }
 
   prepareBlock(): Segment {
-    const full = this.#active;
-    if (full !== undefined && this.#isFull(full)) {
-      full.seal();
-      this.#changed.add(full);
-      this.#active = undefined;
-    }
+    if (this.#active !== undefined && this.#isFull(this.#active)) this.seal();
     this.#active ??= this.createSegment();
     return this.#active;
+  }
+
+  seal(): void {
+    const segment = this.#active;
+    if (segment === undefined || segment.directory.records === 0) return;
+    segment.seal();
+    this.#changed.add(segment);
+    this.#active = undefined;
   }
 
   append(records: Buffer, isNewBlock: boolean): Segment {
