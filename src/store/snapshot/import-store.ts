@@ -12,6 +12,8 @@ import { indexKey, ownMetaKeys, readMeta, v2PositionKey } from "./file-meta.ts";
 
 /** An import writes a batch at this size. That is about 20,000 leases, which block the event loop for about 20 ms. */
 const importBatchBytes = 2 * 1024 * 1024;
+/** Records are written in larger batches, because each one is synced, and none blocks the event loop. */
+const recordBatchBytes = 8 * 1024 * 1024;
 
 export interface StoreImport {
   readonly file: BoltFile;
@@ -104,7 +106,7 @@ async function importKeys(
   try {
     for await (const pairs of file.pairs("key")) {
       for (const { key, value } of pairs) importer.add(key, value);
-      await writer.rest(() => backend.spill());
+      await writer.rest(recordBatchBytes, () => backend.spill());
     }
     importer.end();
     backend.history.seal();
@@ -156,7 +158,7 @@ class SlicedWriter {
       this.#backend.put(bucket, Buffer.from(key), Buffer.from(value));
       this.#gatheredBytes += pairOverheadBytes + key.length + value.length;
     }
-    await this.rest(() => this.#backend.commit());
+    await this.rest(importBatchBytes, () => this.#backend.commit());
   }
 
   /** Waits for the write in progress. */
@@ -165,8 +167,8 @@ class SlicedWriter {
   }
 
   /** Starts `write` if a batch is full. */
-  async rest(write: () => Promise<void>): Promise<void> {
-    if (this.#gatheredBytes > importBatchBytes) {
+  async rest(batchBytes: number, write: () => Promise<void>): Promise<void> {
+    if (this.#gatheredBytes > batchBytes) {
       await this.#writing;
       this.#gatheredBytes = 0;
       this.#writing = write();

@@ -29,7 +29,7 @@ export const recordsPerClockCheck = 1024;
 /** How long planning and writing hold the event loop unless the caller says otherwise. */
 export const sliceMsDefault = 4;
 
-/** A file is read in blocks of `blockBytes`, and up to `blocksMax` of them are cached, besides one that is read ahead. */
+/** A file is read in blocks of `blockBytes`, of which up to `blocksMax` are cached, and one is read ahead. */
 export const blockBytes = 1024 * 1024;
 export const blocksMax = 8;
 
