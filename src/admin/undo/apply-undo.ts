@@ -7,7 +7,7 @@ import type { OpenClient } from "../history/key-history.ts";
 import { system } from "../system.ts";
 import { judgeKey, type Rules } from "./judge-key.ts";
 import { isWrite, type StoredKey, type StoredKeys, splitIntoBatches, type UndoStep } from "./plan-undo.ts";
-import { collectKeys, isCompacted, queryEndedLeases, toBytes } from "./read-keys.ts";
+import { collectKeys, isCompacted, queryEndedLeases, readKeys, selectKeys, toBytes } from "./read-keys.ts";
 
 const { Txn } = services["etcdserverpb.KV"];
 const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp } = etcdserverpb;
@@ -15,6 +15,8 @@ const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, R
 /** Long enough for an election. */
 const retryMs = 15_000;
 const retryPauseMs = 100;
+/** A batch has at most 1 MiB. */
+const batchesAtOnce = 8;
 
 /** What one transaction has shown about its steps. The others must be tried again. */
 interface Attempt {
@@ -46,9 +48,7 @@ export async function applyUndo(
 ): Promise<UndoStep[]> {
   const verdicts = new Map<UndoStep, UndoStep["verdict"]>();
   const written: Attempt[] = [];
-  const batches = splitIntoBatches(planned.filter(isWrite));
-  for (let [at, steps] of batches.entries()) {
-    onProgress?.(`writing transaction ${at + 1} of ${batches.length}`);
+  const write = async (steps: readonly UndoStep[]): Promise<void> => {
     while (steps.length > 0) {
       const attempt = await writeBatch(open, steps);
       const { done, conflicts, expired } = attempt;
@@ -58,10 +58,17 @@ export async function applyUndo(
       for (const step of expired) verdicts.set(step, "expired");
       steps = steps.filter((step) => !done.includes(step) && !verdicts.has(step));
     }
+  };
+  const batches = splitIntoBatches(planned.filter(isWrite));
+  // A conflict ends an undo that overwrites, and nothing may be written after it.
+  const writesAtOnce = overwrites ? 1 : batchesAtOnce;
+  for (let at = 0; at < batches.length; at += writesAtOnce) {
+    onProgress?.(`writing transaction ${at + 1} of ${batches.length}`);
+    await Promise.all(batches.slice(at, at + writesAtOnce).map(write));
   }
-  for (const [at, attempt] of written.entries()) {
+  for (let at = 0; at < written.length; at += batchesAtOnce) {
     onProgress?.(`checking transaction ${at + 1} of ${written.length}`);
-    await confirmResult(open, attempt);
+    await Promise.all(written.slice(at, at + batchesAtOnce).map((attempt) => confirmResult(open, attempt)));
   }
   return planned.map((step) => ({ ...step, verdict: verdicts.get(step) ?? step.verdict }));
 }
@@ -73,7 +80,8 @@ async function writeBatch(open: OpenClient, steps: readonly UndoStep[]): Promise
     const { succeeded, header, responses } = await send(open, txnFor(steps));
     const { revision } = header!;
     if (succeeded) return { ...nothing, revision, done: steps };
-    const found = toStoredKeys(responses);
+    const found = new Map<string, StoredKey>();
+    for (const { responseRange } of responses) collectKeys(found, responseRange!.kvs, {});
     const changed = steps.filter(({ key, now }) => found.get(key)?.modRevision !== now?.modRevision);
     // An earlier attempt may have succeeded, although its response was lost.
     const done = changed.filter((step) => isAsPlanned(step, found));
@@ -115,20 +123,8 @@ function txnFor(steps: readonly UndoStep[]): etcdserverpb.TxnRequest {
       const requestPut = PutRequest.create({ key, value: toBytes(before.value), lease: BigInt(before.lease) });
       return RequestOp.create({ requestPut });
     }),
-    failure: toReads(steps, 0),
+    failure: steps.map(({ key }) => RequestOp.create({ requestRange: RangeRequest.create({ key: toBytes(key) }) })),
   });
-}
-
-function toReads(steps: readonly UndoStep[], revision: number): etcdserverpb.RequestOp[] {
-  return steps.map(({ key }) =>
-    RequestOp.create({ requestRange: RangeRequest.create({ key: toBytes(key), revision: BigInt(revision) }) }),
-  );
-}
-
-function toStoredKeys(responses: readonly etcdserverpb.ResponseOp[]): StoredKeys {
-  const found = new Map<string, StoredKey>();
-  for (const { responseRange } of responses) collectKeys(found, responseRange!.kvs, {});
-  return found;
 }
 
 function listKeys(steps: readonly UndoStep[]): string {
@@ -143,14 +139,12 @@ function conflictError(changed: readonly UndoStep[], written: readonly Attempt[]
 
 /** Each batch is read at its own revision, so that later writes of other clients do not count as a failure. */
 async function confirmResult(open: OpenClient, { done: steps, revision }: Attempt): Promise<void> {
-  const reading = etcdserverpb.TxnRequest.create({ success: toReads(steps, revision) });
-  const response = await send(open, reading).catch((error: unknown) => {
+  const selection = selectKeys(steps.map(({ key }) => key));
+  const found = await readKeys(open, selection, revision).catch((error: unknown) => {
     // After a compaction, the transaction's own response is the only evidence that is left.
     if (!isCompacted(error)) throw error;
   });
-  if (response === undefined) return;
-  const found = toStoredKeys(response.responses);
-  const wrong = steps.filter((step) => !isAsPlanned(step, found));
+  const wrong = found === undefined ? [] : steps.filter((step) => !isAsPlanned(step, found.keys));
   if (wrong.length > 0)
     throw new AdminError(`${listKeys(wrong)} did not get the planned state at revision ${revision}`);
 }

@@ -1,5 +1,5 @@
 import { formatHexId } from "../../platform/base/index.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes, openOutcome } from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, openOutcome, ProgressLine } from "../../platform/cli/index.ts";
 import { actAs, findOwner } from "../../platform/host/index.ts";
 import {
   checkImportSource,
@@ -50,7 +50,8 @@ async function convert(location: MemberLocation, invocation: CliInvocation): Pro
     outcome.reporter.info(`Would import ${dataDir}. Nothing was changed: this was a dry run.`);
     return outcome.finish(true, { dataDir });
   }
-  const { moved, keptAt } = await importAsOwner(location, memberTools(invocation.io));
+  const importing = importAsOwner(location, memberTools(invocation.io));
+  const { moved, keptAt } = await new ProgressLine(invocation.io).during(() => "importing", importing);
   outcome.reporter.info(describe(`imported ${dataDir}`, moved));
   outcome.reporter.info(`the original is kept at ${keptAt.join(" and ")}`);
   outcome.finish(true, { dataDir, ...toJsonFields(moved), keptAt });

@@ -199,4 +199,8 @@ test("keys that one transaction has deleted come back without a read of all keys
   assert.deepEqual([[...keys.keys()], calls.mock.callCount()], [deleted.toSorted(), 4]);
   assert.match(await printed("undo", "--prefix", "app/", "--yes"), /6 keys were reverted/);
   assert.equal(await printed("get", "app/", "--prefix"), content);
+  await printed("del", "app/", "--prefix");
+  await printed("put", name(1_234), "v1234");
+  assert.match(await printed("undo", "--prefix", "app/", "--yes"), /1999 keys were reverted/);
+  assert.equal(await printed("get", "app/", "--prefix"), content);
 });
