@@ -1,5 +1,12 @@
 import { formatHexId } from "../../platform/base/index.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes, openOutcome, ProgressLine } from "../../platform/cli/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  openOutcome,
+  ProgressLine,
+} from "../../platform/cli/index.ts";
 import { actAs, findOwner } from "../../platform/host/index.ts";
 import {
   checkImportSource,
