@@ -21,7 +21,7 @@ import {
   SystemdNotify,
   stallCheckMsMax,
 } from "../../platform/host/index.ts";
-import { loadNativeCrc32c } from "../../store/backend/index.ts";
+import { loadNativeChecksums } from "../../store/backend/index.ts";
 import { listPinned, lockDataDir } from "../../store/datadir/layout/index.ts";
 import type { Member } from "../core/index.ts";
 import { FullClusterError } from "../join/index.ts";
@@ -100,8 +100,8 @@ async function prepareProcess(resolution: RunResolution, deps: StartDeps) {
   const logger = log.logger("server/startup/run-member.ts");
   describeStart(resolution, logger);
   limitGarbage();
-  await loadNativeCrc32c().catch((error: unknown) =>
-    logger.warn("cannot load the native CRC-32C; using a slower one", { error: String(error) }),
+  await loadNativeChecksums().catch((error: unknown) =>
+    logger.warn("cannot load the native checksums; using slower ones", { error: String(error) }),
   );
   if (settings.proxy !== "off") {
     const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };

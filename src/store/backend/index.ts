@@ -5,7 +5,7 @@ export { isDamage } from "./damage.ts";
 export { findBackendGap, type InspectedBackend, inspectBackend } from "./inspect-backend.ts";
 export type { MigrationProgress } from "./migrate.ts";
 export { listAsidePaths, moveAside } from "./move-aside.ts";
-export { loadNativeCrc32c } from "./native-crc32c.ts";
+export { loadNativeChecksums } from "./native-checksums.ts";
 export { openLevelBackend } from "./open-level.ts";
 export { type DatabaseRemains, emptyDatabase, readRemains } from "./salvage/database-remains.ts";
 export { type FoundRecord, findRecords, type SegmentRemains, valueStates } from "./salvage/segment-remains.ts";

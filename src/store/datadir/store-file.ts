@@ -5,7 +5,7 @@ import type { FileHandle } from "node:fs/promises";
 import { type Clock, crc32c, type Logger } from "../../platform/base/index.ts";
 import { openTrusted } from "../../platform/host/index.ts";
 import { type BoltFile, openBolt } from "../backend/bolt/index.ts";
-import { type Backend, type Bucket, buckets, loadNativeCrc32c } from "../backend/index.ts";
+import { type Backend, type Bucket, buckets, loadNativeChecksums } from "../backend/index.ts";
 import { lineageKey } from "../membership/index.ts";
 import { checksumRevisionEntries, hashRevisionEntries, openStore } from "../mvcc/index.ts";
 import { isFirstAuthRevision, ownMetaKeys, readMeta } from "../snapshot/index.ts";
@@ -26,7 +26,7 @@ export interface StoreFile {
 
 /** @throws {Error} describing the actual file type, {BoltError} or the system's error */
 export async function openStoreFile(path: string): Promise<StoreFile> {
-  await loadNativeCrc32c().catch(() => undefined);
+  await loadNativeChecksums().catch(() => undefined);
   const handle = await openTrusted(path);
   try {
     const { size: sizeBytes, mtime: writtenAt } = await handle.stat();

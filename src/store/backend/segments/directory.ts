@@ -5,7 +5,7 @@
 //   for each block    u32 ordinal of its first record;  then u32 CRC-32 of its bytes
 //
 // A block's checksum is not stored beside the block. So a block that is misplaced or stale fails the check too.
-import { crc32 } from "node:zlib";
+import { checksumRecords } from "./block-checksum.ts";
 import { recordEnd, recordMain, recordSub } from "./records.ts";
 
 const recordBytes = 16;
@@ -69,7 +69,7 @@ export class SegmentDirectory implements DirectorySize {
       this.#reserveBlocks(this.blocks + 1);
       this.#blockFirsts[this.blocks++] = this.records;
     }
-    this.#blockCrcs[this.blocks - 1] = crc32(records, this.#blockCrcs[this.blocks - 1]);
+    this.#blockCrcs[this.blocks - 1] = checksumRecords(records, this.#blockCrcs[this.blocks - 1]);
     const start = this.dataBytes;
     for (let offset = 0; offset < records.length; this.records++) {
       this.#reserveRecords(this.records + 1);

@@ -16,6 +16,7 @@ import { crc32 } from "node:zlib";
 import { assert, freeBuffer, type ReadOnlyFile } from "../../../platform/base/index.ts";
 import type { LevelOperation } from "../level-port.ts";
 import { Bitmap } from "./bitmap.ts";
+import { checksumRecords } from "./block-checksum.ts";
 import { directoryBytes, SegmentDirectory } from "./directory.ts";
 import { HeadWriter } from "./heads.ts";
 import { type LiveRecords, liveRuns } from "./live-blocks.ts";
@@ -129,7 +130,7 @@ export class Segment {
     const state = this.#state;
     assert(state.kind === "unsealed", "nothing is appended to a sealed segment");
     this.directory.append(records, isNewBlock);
-    state.dataCrc = crc32(records, state.dataCrc);
+    state.dataCrc = checksumRecords(records, state.dataCrc);
     for (let offset = 0; offset < records.length; offset = recordEnd(records, offset)) state.heads.add(records, offset);
   }
 
@@ -173,7 +174,9 @@ export class Segment {
     for (let block = first; block < end; block++) {
       const isLast = block === end - 1;
       const from = directory.blockStart(block) - start;
-      const found = crc32(bytes.subarray(from, isLast ? bytes.length : directory.blockStart(block + 1) - start));
+      const found = checksumRecords(
+        bytes.subarray(from, isLast ? bytes.length : directory.blockStart(block + 1) - start),
+      );
       if (found === (isLast ? lastCrc : directory.blockCrc(block))) continue;
       throw this.file.damaged(`checksum mismatch in the block at offset ${start + from}`);
     }
