@@ -5,6 +5,7 @@ import {
   catchUpRevisionsMax,
   firstLookupKeysMax,
   lookupKeysMax,
+  lookupKeysPerResponse,
   lookupKeysPerScan,
   scannedShareMin,
   sharedEventBytesMax,
@@ -48,6 +49,9 @@ const changesLimits = {
   revisionBytesMax: wholeRevisionBytesMax,
 };
 
+/** With each round, the share of earlier rounds counts this much. */
+const shareDecay = 0.95;
+
 /** A new watcher usually resumes a range with few of the events. */
 export const lookUpFirst: CatchUpPlan = { keysMax: firstLookupKeysMax, waitedRevisions: 0 };
 
@@ -65,8 +69,11 @@ export class WatchHistory {
   #last: { group: WatchGroup; from: number; selection: Selection } | undefined;
   /** The last revision that was too large for a scan. */
   #large: LargeAhead | undefined;
-  /** The sums of the shares of the selections in the current round, and in the one before it. */
-  #shares = { round: -1, current: 0, previous: 0 };
+  /**
+   * The sum of the shares of the current round's selections, and the highest such sum of recent rounds. One round does
+   * not tell, because it lacks the watchers whose clients are busy.
+   */
+  #shares = { round: -1, sum: 0, recent: 0 };
 
   constructor(store: Store) {
     this.#store = store;
@@ -90,20 +97,23 @@ export class WatchHistory {
     if (selection.kind !== "missing" && slice.encodedBytes > sharedEventBytesMax) this.release();
     if (selection.kind !== "selected") return selection;
     this.#last = { group, from, selection };
-    if (this.#shares.round !== round) {
-      this.#shares = { round, current: 0, previous: this.#shares.round === round - 1 ? this.#shares.current : 0 };
-    }
-    this.#shares.current += selection.share;
+    this.#addShare(selection.share, round);
     return this.#toMissed(selection, plan);
   }
 
+  #addShare(share: number, round: number): void {
+    const isSameRound = round === this.#shares.round;
+    const sum = share + (isSameRound ? this.#shares.sum : 0);
+    this.#shares = { round, sum, recent: Math.max(sum, this.#shares.recent * (isSameRound ? 1 : shareDecay)) };
+  }
+
   /**
-   * Plans the next step. One lookup would replace 1 / share steps of a scan. The watchers of a round would share those
-   * steps, so their lookups together must cost less.
+   * Plans the next step. One lookup would replace 1 / share steps of a scan. The watchers of a round would share the
+   * reading in those steps, but each would get a response of its own in every step.
    */
   #toMissed({ fields, next, share }: Selection, { waitedRevisions }: CatchUpPlan): MissedEvents {
-    const roundShare = Math.max(this.#shares.current, this.#shares.previous);
-    const keysMax = share >= scannedShareMin ? 0 : Math.min(lookupKeysMax, Math.floor(lookupKeysPerScan / roundShare));
+    const affordableKeys = lookupKeysPerScan / this.#shares.recent + lookupKeysPerResponse / share;
+    const keysMax = share >= scannedShareMin ? 0 : Math.min(lookupKeysMax, Math.floor(affordableKeys));
     return { kind: "missed", fields, next, plan: { keysMax, waitedRevisions } };
   }
 

@@ -21,6 +21,9 @@ export const scannedShareMin: number = 1 / 8;
 /** Examining this many keys in the index costs less than a step of a scan. */
 export const lookupKeysPerScan = 128;
 
+/** The same for the response that one watcher gets in such a step. */
+export const lookupKeysPerResponse = 4;
+
 /** Lagging watchers that are sorted together, in about a millisecond. */
 export const watchersPerRound = 2_048;
 
