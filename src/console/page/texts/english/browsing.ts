@@ -1,0 +1,77 @@
+import { keys } from "./counts.ts";
+
+export const browsing = {
+  // Keys
+  keys: "Keys",
+  key: "Key",
+  prefix: "Prefix",
+  allKeys: "All keys",
+  noKeys: "No keys",
+  findKeys: "Find keys",
+  findKeysHint: "prefix or substring",
+  newKey: "New key",
+  newKeyHere: "New key here",
+  refreshKeys: "Refresh keys",
+  separator: "Separator",
+  flat: "none",
+  mayReadOnly: "You have read access to these keys:",
+  mayReadNothing: "You do not have read access to any keys. Ask an administrator to grant you a role.",
+  hasLease: "attached to a lease",
+  nothingOpen: "No key selected",
+  nothingOpenHint: "Select a key on the left to see its value and history, or a prefix to manage all keys under it.",
+  workOnAll: "Manage all keys",
+  openKey: "Selected key or prefix",
+  shortcutMove: "navigate the tree, expand and collapse prefixes",
+  shortcutOpen: "open the key",
+  beginningWith: (text: string) => `Keys with prefix “${text}”`,
+  containing: (text: string) => `Keys containing “${text}”`,
+  alsoInValues: "Include values",
+  searchAll: "Search all keys",
+  searching: "Searching …",
+  searchProgress: (done: string, total: string) => `${done} of ${total} keys`,
+  foundKeys: (count: number, end: "whole" | "stopped" | "full") =>
+    `${count === 0 ? "Nothing" : keys(count, String(count))} found${
+      { whole: "", stopped: " before the search stopped", full: "; result limit reached" }[end]
+    }.`,
+  keyName: "Key name",
+  keyHint: "Escape sequences: \\x00, \\n, \\u{e9}; for a backslash: \\\\",
+  invalidEscape:
+    "Invalid escape sequence; expected one such as \\x00, \\n or \\u{e9}, or two backslashes for a backslash",
+  writeValue: "Continue",
+
+  // Changes
+  changes: "Changes",
+  keysBeginningWith: "Key prefix",
+  watch: "Watch",
+  pause: "Pause",
+  resume: "Resume",
+  pausedHint: "Paused. Changes made in the meantime are shown when you resume.",
+  watchingHint: (prefix: string) => `Watching: ${prefix}`,
+  noChangesYet: "No changes yet. They appear here as they happen.",
+  time: "Time",
+  revision: "Revision",
+  change: "Change",
+  size: "Size",
+  difference: "Diff",
+
+  // Leases, locks and elections
+  leasesTitle: "Leases and locks",
+  contests: "Locks and elections",
+  noContests: "No active locks or elections.",
+  holds: "Holder",
+  waits: "Waiting",
+  nobody: "none",
+  leases: "Leases",
+  noLeases: "No leases.",
+  timeLeft: "Time left",
+  timeGranted: "Granted TTL",
+  andMore: (count: string) => `and ${count} more`,
+  leasesShown: (shown: string, total: string) => `${shown} of ${total} leases.`,
+  showMore: "Show more",
+  revokeDots: "Revoke …",
+  revokeTitle: "Revoke lease",
+  revoke: "Revoke",
+  revoked: "The lease was revoked.",
+  revokeHint: (count: number, shown: string) =>
+    count === 0 ? "No keys are attached to this lease." : `${keys(count, shown)} will be deleted with it:`,
+};

@@ -1,0 +1,3 @@
+export function keys(count: number, shown: string): string {
+  return `${shown} ${count === 1 ? "key" : "keys"}`;
+}

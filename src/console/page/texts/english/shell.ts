@@ -1,0 +1,39 @@
+export const shell = {
+  // App shell
+  views: {
+    label: "Views",
+    keys: "Keys",
+    changes: "Changes",
+    leases: "Leases and locks",
+    access: "Users",
+    cluster: "Cluster",
+  },
+  themes: { auto: "System theme", light: "Light", dark: "Dark" },
+  colours: "Theme",
+  connectionLost: "Connection lost. Reconnecting automatically; your unsaved edits are kept.",
+  loading: "Loading …",
+  refresh: "Refresh",
+  tryAgain: "Try again",
+  close: "Close",
+  cancel: "Cancel",
+  stop: "Stop",
+  undo: "Undo",
+  undone: "The change was undone.",
+  undoFailed: "Undo failed. The previous value is still in the key's history.",
+  undoTooLate: "Cannot undo: the key has been modified since.",
+  copyText: "Copy to clipboard",
+  sameCommand: "Equivalent command",
+  noCommand: "These names or keys cannot be passed to etcdctl on the command line.",
+  errorUnreachable:
+    "No response from the server. Check whether the change was applied before you retry; your edits are kept.",
+  errorDenied: "Permission denied. See “Users” for your permissions.",
+  errorVisitor: "The console password is required again. Copy your unsaved edits, then reload the page.",
+  errorRejected: (reason: string) => `Request failed: ${reason}`,
+
+  // Login
+  logIn: "Log in",
+  logOut: "Log out",
+  logInHint: "This cluster requires authentication. Log in with your etcd user name and password.",
+  userName: "Name",
+  password: "Password",
+};
