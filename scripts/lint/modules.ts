@@ -144,7 +144,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "client/light",
     "client/core",
   ],
-  console: ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "admin"],
+  console: ["wire/protobuf", "wire/grpc", "wire/json", "wire/http", "client/light", "admin"],
   "console/backend/cluster": ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "proxy/grpc", "console"],
   "server/peer": ["platform/dial", "platform/tls", "wire/protobuf", "wire/http2", "wire/http", "raft"],
   "server/core": [

@@ -6,6 +6,7 @@
 //   api/host                      GET   ConsoleHost
 //   api/health                    GET   ConsoleHealth; it uses no token, so polling keeps no login alive
 //   api/proxies                   GET   ConsoleProxies
+//   api/leases                    POST  ConsoleLeasesRequest: ConsoleLeases
 //   api/members                   GET   ConsoleMembers
 //   api/member/<id>/<path>        POST  like ../v3/<path>, but handled by this member: for maintenance/status,
 //                                       /defragment, /hashkv, /transfer-leadership (send it to the leader). <id> is
@@ -72,8 +73,43 @@ export interface ConsoleHost {
 export interface ConsoleHealth {
   /** In hex. Absent if the cluster does not report it without a login. */
   readonly clusterId?: string | undefined;
-  /** A degraded cluster serves, but one of its members does not. */
-  readonly state: "healthy" | "degraded" | "unhealthy";
+  /**
+   * A degraded cluster serves, but one of its members does not. An unhealthy one serves reads, but has an alarm or a
+   * full disk. An unavailable one has no leader, or no member responds.
+   */
+  readonly state: "healthy" | "degraded" | "unhealthy" | "unavailable";
+}
+
+export interface ConsoleLeasesRequest {
+  /** The maximum number of leases, and of queues, in the response. All leases are examined in any case. */
+  readonly limit: number;
+}
+
+/** Keys, prefixes and values are in base64. */
+export interface ConsoleLeases {
+  /** By ID. */
+  readonly leases: readonly ConsoleLease[];
+  readonly leaseCount: number;
+  /** By prefix. */
+  readonly queues: readonly ConsoleLockQueue[];
+  readonly queueCount: number;
+}
+
+export interface ConsoleLease {
+  readonly id: string;
+  readonly grantedSeconds: number;
+  readonly secondsLeft: number;
+  /** The first few. */
+  readonly keys: readonly string[];
+  readonly keyCount: number;
+}
+
+/** A lock or an election. */
+export interface ConsoleLockQueue {
+  readonly prefix: string;
+  /** The holder, then the first waiters in order. Each has the beginning of its value. */
+  readonly entries: readonly { readonly key: string; readonly lease: string; readonly value: string }[];
+  readonly entryCount: number;
 }
 
 /** As printed by `etcdctl cluster proxies -w json`. */

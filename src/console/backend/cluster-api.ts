@@ -16,6 +16,8 @@ import type {
   ConsoleFindings,
   ConsoleHealth,
   ConsoleHost,
+  ConsoleLeases,
+  ConsoleLeasesRequest,
   ConsoleMembers,
   ConsoleProxies,
   ConsoleWriters,
@@ -23,6 +25,7 @@ import type {
 } from "../contract.ts";
 import { fetchCounters } from "./activity.ts";
 import type { ConsoleApi, Visitor } from "./console-handler.ts";
+import { listLeases } from "./leases.ts";
 import { findWriters, listBackups } from "./reports.ts";
 import { type CertificateFacts, type QueriedMember, toConsoleCertificate, toConsoleMembers } from "./shown-facts.ts";
 
@@ -92,19 +95,28 @@ export class ClusterConsoleApi implements ConsoleApi {
     return this.#members.list(token);
   }
 
+  leases(visitor: Visitor, request: ConsoleLeasesRequest): Promise<ConsoleLeases> {
+    return listLeases(this.#deps.gateway.handler(), { visitor, request });
+  }
+
   async health(): Promise<ConsoleHealth> {
     const { clientOptions } = this.#deps.connect;
     const members = await this.#members.query(undefined).catch(() => undefined);
     const voters = members?.filter(({ member }) => !member.isLearner).map(({ endpoints }) => endpoints);
-    const results = await Promise.all(
-      (voters ?? clientOptions.endpoints.map((endpoint) => [endpoint])).map((endpoints) =>
-        fetchPage({ ...clientOptions, endpoints }, { path: "/health", timeoutMs: statusTimeoutMs }).then(
-          ({ status }) => status === 200,
-          () => false,
+    const probe = (path: string): Promise<boolean[]> =>
+      Promise.all(
+        (voters ?? clientOptions.endpoints.map((endpoint) => [endpoint])).map((endpoints) =>
+          fetchPage({ ...clientOptions, endpoints }, { path, timeoutMs: statusTimeoutMs }).then(
+            ({ status }) => status === 200,
+            () => false,
+          ),
         ),
-      ),
-    );
-    const state = !results.includes(true) ? "unhealthy" : results.includes(false) ? "degraded" : "healthy";
+      );
+    const results = await probe("/health");
+    let state: ConsoleHealth["state"] = results.includes(false) ? "degraded" : "healthy";
+    if (!results.includes(true)) {
+      state = (await probe("/health?exclude=NOSPACE&exclude=CORRUPT")).includes(true) ? "unhealthy" : "unavailable";
+    }
     return { clusterId: members?.find(({ status }) => status)?.status?.header?.clusterId.toString(16), state };
   }
 

@@ -16,6 +16,8 @@ import type {
   ConsoleFindings,
   ConsoleHealth,
   ConsoleHost,
+  ConsoleLeases,
+  ConsoleLeasesRequest,
   ConsoleMembers,
   ConsoleProxies,
   ConsoleWriters,
@@ -34,6 +36,7 @@ export interface Visitor {
 /** Handlers for the page's queries. Absent ones are unsupported here; `host` says why. */
 export interface ConsoleApi {
   host(visitor: Visitor): Promise<ConsoleHost>;
+  leases(visitor: Visitor, request: ConsoleLeasesRequest): Promise<ConsoleLeases>;
   members?(visitor: Visitor): Promise<ConsoleMembers>;
   doctor?(visitor: Visitor): Promise<ConsoleFindings>;
   certificates?(visitor: Visitor): Promise<ConsoleCertificates>;
@@ -95,6 +98,7 @@ async function route(api: ConsoleApi, name: string, request: HttpRequest): Promi
     health: ["GET", api.health],
     proxies: ["GET", api.proxies],
     backups: ["GET", api.backups],
+    leases: ["POST", api.leases as QueryHandler],
     doctor: ["POST", api.doctor],
     writers: ["POST", api.writers as QueryHandler | undefined],
   };

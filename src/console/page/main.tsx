@@ -1,6 +1,6 @@
 import { render } from "preact";
 import { Page } from "./page.tsx";
-import { takeSession } from "./session.ts";
+import { takeSession } from "./visitor-session.ts";
 import "./style.css";
 
 takeSession();

@@ -1,98 +1,28 @@
 // The app shell: navigation, language, theme, login, connection status and notifications.
+import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ConsoleHealth, ConsoleHost } from "../contract.ts";
 import { AccessView } from "./access/access-view.tsx";
+import { Account } from "./account.tsx";
 import { ChangesView } from "./changes/changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
 import { KeysView } from "./keys/keys-view.tsx";
 import { LeasesView } from "./leases/leases-view.tsx";
-import { Gateway, RejectedError } from "./model/gateway.ts";
+import { isConnectionFailure, RejectedError } from "./model/gateway.ts";
 import { quoted } from "./model/shell.ts";
-import { findSession } from "./session.ts";
 import { chinese } from "./texts/chinese.ts";
 import { english } from "./texts/english.ts";
 import { formatterFor } from "./texts/formatter.ts";
-import { type App, AppContext, type Notice, useApp, useLoad, useRefresh, useStored } from "./ui/app.ts";
+import { type App, AppContext, type Notice, useApp, useStored } from "./ui/app.ts";
+import { Freshness, type Live, useLive } from "./ui/live.tsx";
 import { LoginDialog } from "./ui/login-dialog.tsx";
 import { formatRoute, type Route, useRoute, views } from "./ui/route.ts";
-import { Button, describeError } from "./ui/widgets.tsx";
+import { type Session, useSession } from "./ui/session.ts";
+import { Button } from "./ui/widgets.tsx";
 
 const languages = { en: english, zh: chinese } as const;
 type Language = keyof typeof languages;
 const themes = ["auto", "light", "dark"] as const;
-
-/** A login lasts until the browser tab is closed. */
-const tokenId = "etcd-console-token";
-const userId = "etcd-console-user";
-
-interface PendingLogin {
-  readonly finish: (token: string | undefined) => void;
-}
-
-function useSession() {
-  const [login, setLogin] = useState<PendingLogin>();
-  const [user, setUser] = useState(sessionStorage.getItem(userId) ?? undefined);
-  const [epoch, setEpoch] = useState(0);
-  const [disconnectReason, setDisconnectReason] = useState<string>();
-  const gateway = useMemo(
-    () =>
-      new Gateway({
-        page: new URL(".", location.href).href,
-        fetch: (input, init) => fetch(input, init),
-        findSession,
-        token: sessionStorage.getItem(tokenId) ?? undefined,
-        promptForLogin: () =>
-          new Promise((resolve) => {
-            const finish = (token: string | undefined) => {
-              setLogin(undefined);
-              resolve(token);
-            };
-            setLogin({ finish });
-          }),
-      }),
-    [],
-  );
-  useEffect(() => {
-    let wasLost = false;
-    return gateway.onChange(() => {
-      const isLost = gateway.disconnectReason !== undefined;
-      setDisconnectReason(gateway.disconnectReason);
-      if (wasLost && !isLost) setEpoch((epoch) => epoch + 1);
-      wasLost = isLost;
-    });
-  }, [gateway]);
-  const changeUser = (name: string | undefined, token: string | undefined) => {
-    for (const [id, value] of [
-      [userId, name],
-      [tokenId, token],
-    ] as const) {
-      if (value === undefined) sessionStorage.removeItem(id);
-      else sessionStorage.setItem(id, value);
-    }
-    gateway.setToken(token);
-    if (name !== user) setEpoch((epoch) => epoch + 1);
-    setUser(name);
-  };
-  const logIn = async (name: string, password: string) => {
-    const response = await gateway.authenticate(name, password);
-    changeUser(name, response);
-    login?.finish(response);
-  };
-  return { gateway, login, logIn, changeUser, user, epoch, disconnectReason };
-}
-
-function useHost(gateway: Gateway, epoch: number) {
-  const [host, setHost] = useState<ConsoleHost>();
-  const [error, setError] = useState<unknown>();
-  useEffect(() => {
-    gateway.callHost<ConsoleHost>("host").then(setHost, (error: unknown) => {
-      // A page that has lost its session later may have unsaved text, so it stays.
-      if (epoch === 0 && error instanceof RejectedError && error.isVisitorUnknown) location.replace("login");
-      else setError(error);
-    });
-  }, [gateway, epoch]);
-  return { host, error };
-}
 
 function preferredLanguage(): Language {
   return navigator.language.startsWith("zh") ? "zh" : "en";
@@ -100,8 +30,8 @@ function preferredLanguage(): Language {
 
 export function Page() {
   const session = useSession();
-  const { gateway, user, epoch } = session;
-  const { host, error } = useHost(gateway, epoch);
+  const { gateway, live, user } = session;
+  const [host, setHost] = useState<ConsoleHost>();
   const [stored, setLanguage] = useStored("language", preferredLanguage());
   const language: Language = stored === "zh" ? "zh" : "en";
   const [theme, setTheme] = useStored("theme", "auto");
@@ -121,30 +51,52 @@ export function Page() {
   };
   const dismiss = (id: number) => setNotices((all) => all.filter((notice) => notice.id !== id));
   const known: ConsoleHost = host === undefined ? unknownHost : asUser(host, user);
-  const app: App = { gateway, host: known, user: user ?? known.user, epoch, t, format, notify };
+  const app: App = { gateway, live, host: known, user: user ?? known.user, t, format, notify };
   return (
     <AppContext.Provider value={app}>
-      <Header
-        language={language}
-        onLanguage={setLanguage}
-        theme={theme}
-        onTheme={setTheme}
-        onLogOut={user === undefined ? undefined : () => session.changeUser(undefined, undefined)}
-      />
-      <Connection reason={session.disconnectReason} />
-      <main>
-        {host === undefined ? (
-          <p class="pad faint">{error === undefined ? t.loading : describeError(app, error)}</p>
-        ) : (
-          // Remount when the user changes, as permissions differ.
-          <CurrentView key={app.user} />
-        )}
-      </main>
+      <Frame {...{ session, language, theme }} onHost={setHost} onLanguage={setLanguage} onTheme={setTheme}>
+        {/* Remount at a login, as the permissions differ. */}
+        {host !== undefined && <CurrentView key={app.user} />}
+      </Frame>
       <Notices notices={notices} onDismiss={dismiss} />
-      {session.login !== undefined && (
-        <LoginDialog logIn={session.logIn} onClose={() => session.login?.finish(undefined)} />
-      )}
+      {session.cancelLogin !== undefined && <LoginDialog logIn={session.logIn} onClose={session.cancelLogin} />}
     </AppContext.Provider>
+  );
+}
+
+interface FrameProps extends Omit<HeaderProps, "health"> {
+  readonly onHost: (host: ConsoleHost) => void;
+  readonly children: ComponentChildren;
+}
+
+/** Loads what all views depend on: the host and the cluster's health. */
+function Frame({ onHost, children, ...header }: FrameProps) {
+  const { live } = useApp();
+  const host = useLive<ConsoleHost>((gateway) => gateway.callHost("host"), { everyMs: 30_000 });
+  const health = useLive<ConsoleHealth>((gateway) => gateway.callHost("health"), { everyMs: 4_000 });
+  useEffect(() => {
+    if (host.value !== undefined) onHost(host.value);
+    // A page that has lost its session later may have unsaved text, so it stays.
+    else if (host.error instanceof RejectedError && host.error.isVisitorUnknown) location.replace("login");
+  }, [host.value, host.error]);
+  const lastState = useRef<ConsoleHealth["state"]>(undefined);
+  useEffect(() => {
+    if (lastState.current !== undefined) live.wake();
+    lastState.current = health.value?.state;
+  }, [health.value?.state]);
+  return (
+    <>
+      <Header {...header} health={health} />
+      <Banner health={health} />
+      <main>
+        {host.value === undefined && (
+          <div class="pad">
+            <Freshness of={host} />
+          </div>
+        )}
+        {children}
+      </main>
+    </>
   );
 }
 
@@ -186,11 +138,12 @@ interface HeaderProps {
   readonly onLanguage: (language: string) => void;
   readonly theme: string;
   readonly onTheme: (theme: string) => void;
-  readonly onLogOut: (() => void) | undefined;
+  readonly session: Session;
+  readonly health: Live<ConsoleHealth>;
 }
 
-function Header({ language, onLanguage, theme, onTheme, onLogOut }: HeaderProps) {
-  const { t, user } = useApp();
+function Header({ language, onLanguage, theme, onTheme, session, health }: HeaderProps) {
+  const { t } = useApp();
   const { view } = useRoute();
   return (
     <header class="top">
@@ -206,13 +159,8 @@ function Header({ language, onLanguage, theme, onTheme, onLogOut }: HeaderProps)
         ))}
       </nav>
       <div class="settings">
-        <ClusterHealth />
-        {user === undefined ? <span class="faint nowrap">{t.noLogin}</span> : <span class="user">{user}</span>}
-        {onLogOut !== undefined && (
-          <Button kind="quiet" onClick={onLogOut}>
-            {t.logOut}
-          </Button>
-        )}
+        <ClusterHealth health={health} />
+        <Account session={session} />
         <select aria-label={t.colours} value={theme} onChange={(event) => onTheme(event.currentTarget.value)}>
           {themes.map((name) => (
             <option key={name} value={name}>
@@ -233,34 +181,27 @@ function Header({ language, onLanguage, theme, onTheme, onLogOut }: HeaderProps)
   );
 }
 
-function ClusterHealth() {
-  const { gateway, t } = useApp();
-  const { value, error, reload } = useLoad(
-    (signal) => gateway.callHost<ConsoleHealth>("health", undefined, { signal }),
-    [],
-  );
-  useRefresh(reload, 10_000);
-  if (value === undefined) return null;
-  const state = error === undefined ? value.state : "unhealthy";
+function ClusterHealth({ health: { value, error } }: { readonly health: Live<ConsoleHealth> }) {
+  const { t } = useApp();
+  const state = error === undefined ? value?.state : "unavailable";
+  if (state === undefined) return null;
   return (
     <span class="health nowrap">
       <span class="code faint" title={t.clusterId}>
-        {value.clusterId}
+        {value?.clusterId}
       </span>{" "}
       <span class={state === "healthy" ? "badge" : "badge bad"}>{t.healthStates[state]}</span>
     </span>
   );
 }
 
-function Connection({ reason }: { readonly reason: string | undefined }) {
+/** It depends only on the health query, so it does not flicker while some requests succeed and others fail. */
+function Banner({ health: { value, error } }: { readonly health: Live<ConsoleHealth> }) {
   const { t } = useApp();
+  const text = isConnectionFailure(error) ? t.connectionLost : value?.state === "unavailable" && t.clusterUnavailable;
   return (
     <div class="connection" role="alert">
-      {reason !== undefined && (
-        <p>
-          {t.connectionLost} {reason}
-        </p>
-      )}
+      {text && <p>{text}</p>}
     </div>
   );
 }

@@ -8,6 +8,7 @@ import type {
   ConsoleBackups,
   ConsoleFindings,
   ConsoleHost,
+  ConsoleLeases,
   ConsoleMembers,
   ConsoleWriters,
 } from "../../../src/console/index.ts";
@@ -62,6 +63,20 @@ test("a member serves its own data", async () => {
   assert.equal(foreign.status, 403);
 });
 
+test("it lists leases and locks, and rejects an invalid limit", async () => {
+  for (const ID of [12, 11, 10]) {
+    await page.json("../v3/lease/grant", { body: { ID, TTL: 600 } });
+    await page.json("../v3/kv/put", { body: { key: btoa(`/lock/${ID.toString(16)}`), lease: ID } });
+  }
+  const { leases, leaseCount, queues } = await page.json<ConsoleLeases>("api/leases", { body: { limit: 2 } });
+  assert.deepEqual([leases.map(({ id }) => id), leaseCount], [["10", "11"], 3]);
+  assert.deepEqual(
+    queues.map(({ prefix, entries }) => [atob(prefix), entries.map(({ lease }) => lease)]),
+    [["/lock/", ["12", "11", "10"]]],
+  );
+  assert.equal((await page.request("api/leases", { body: { limit: "all" } })).status, 400);
+});
+
 test("with users, it reveals no more than the API does", async () => {
   const { client } = await startUsers(server.endpoint, { ann: [] });
   client.close();
@@ -74,6 +89,9 @@ test("with users, it reveals no more than the API does", async () => {
   const { token } = await page.json<{ token: string }>("../v3/auth/authenticate", { body });
   const { members } = await page.json<ConsoleMembers>("api/members", { headers: { Authorization: token } });
   assert.equal(members.length, 1);
+  const leases = { body: { limit: 1 } };
+  assert.equal((await page.request("api/leases", leases)).status, 400);
+  assert.equal((await page.request("api/leases", { ...leases, headers: { Authorization: token } })).status, 403);
 });
 
 test("findings are for every user, backups and writers for the root role", async () => {

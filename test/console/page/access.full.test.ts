@@ -3,45 +3,18 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runCommand } from "../../support/command.ts";
 import { ownCommand } from "../../support/own-command.ts";
+import { addUsers, logIn } from "./accounts.ts";
 import { usePage } from "./page-test.ts";
-import { callApi, putAll, toBase64 } from "./served-page.ts";
+import { callApi, toBase64 } from "./served-page.ts";
 
 const shared = usePage({ prepare: addUsers });
-
-async function addUsers({ endpoint }: { readonly endpoint: string }): Promise<void> {
-  await putAll(endpoint, [
-    ["/team/a", "1"],
-    ["/team/b/c", "2"],
-    ["/secret", "3"],
-  ]);
-  for (const role of ["root", "team"]) await callApi(endpoint, "auth/role/add", { name: role });
-  await callApi(endpoint, "auth/role/grant", {
-    name: "team",
-    perm: { permType: "READ", key: toBase64("/team/"), range_end: toBase64("/team0") },
-  });
-  for (const [name, role] of [
-    ["root", "root"],
-    ["reader", "team"],
-  ]) {
-    await callApi(endpoint, "auth/user/add", { name, password: "secret" });
-    await callApi(endpoint, "auth/user/grant", { user: name, role });
-  }
-  await callApi(endpoint, "auth/enable", {});
-}
-
-async function logIn(name: string, password = "secret"): Promise<void> {
-  const { page } = shared;
-  await page.getByLabel("Name").fill(name);
-  await page.getByLabel("Password").fill(password);
-  await page.getByRole("dialog").getByRole("button", { name: "Log in" }).click();
-}
 
 test("a reader logs in, sees only permitted keys, and cannot write", async () => {
   const { page } = shared;
   await shared.open("/keys");
-  await logIn("reader", "wrong");
+  await logIn(shared.page, "reader", "wrong");
   await page.getByText("Request failed: authentication failed").waitFor();
-  await logIn("reader");
+  await logIn(shared.page, "reader");
   await page.getByText("You have read access to these keys:").waitFor();
   await shared.item("/team/").click();
   await shared.item("a").click();
@@ -54,6 +27,13 @@ test("a reader logs in, sees only permitted keys, and cannot write", async () =>
   await shared.button("Back to editor").click();
   await page.locator(".cm-content", { hasText: "changed" }).waitFor();
   await shared.button("Discard").click();
+});
+
+test("a reader finds the keys that begin with a prefix of their own", async () => {
+  await shared.open("/keys");
+  await shared.page.getByLabel("Find keys").fill("/te");
+  await shared.item("/team/b/c").waitFor();
+  await shared.page.getByText("Only the keys that you may read are searched.").waitFor();
 });
 
 test("a reader sees only their own account", async () => {
@@ -70,7 +50,7 @@ test("root checks a user's permissions and sees the reason", async () => {
   const { page } = shared;
   await shared.open("/access");
   await shared.button("Log out").click();
-  await logIn("root");
+  await logIn(shared.page, "root");
   await page.getByRole("row", { name: "reader team" }).waitFor();
   await page.getByRole("combobox", { name: "User" }).fill("reader");
   await page.getByLabel("Key", { exact: true }).fill("/team/a");
@@ -170,7 +150,7 @@ test("root cannot be deleted while authentication is enabled, and a revoked role
   const asRoot = (path: string, request: object) => callApi(member.endpoint, path, request, token);
   await asRoot("auth/user/grant", { user: "reader", role: "root" });
   await shared.button("Log out").click();
-  await logIn("reader");
+  await logIn(shared.page, "reader");
   await shared.button("New role …").waitFor();
   await asRoot("auth/user/revoke", { name: "reader", role: "root" });
   await shared.button("New role …").click();
@@ -179,7 +159,7 @@ test("root cannot be deleted while authentication is enabled, and a revoked role
   await dialog.getByText("Permission denied.").waitFor();
   await page.keyboard.press("Escape");
   await shared.button("Log out").click();
-  await logIn("root");
+  await logIn(shared.page, "root");
 });
 
 test("authentication is disabled, and enabled again with a new user root", async () => {
@@ -192,7 +172,7 @@ test("authentication is disabled, and enabled again with a new user root", async
   await shared.button("Enable …").click();
   await typePassword("new");
   await confirmChange("Enable", / user add root\n.* user grant-role root root\n.* auth enable$/);
-  await logIn("root", "new");
+  await logIn(shared.page, "root", "new");
   await page.getByText("Authentication is enabled").waitFor();
   assert.deepEqual(shared.pageErrors, []);
 });

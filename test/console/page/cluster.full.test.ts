@@ -1,4 +1,4 @@
-// Goal: operators see leases, locks and members, and change them only after seeing the equivalent command.
+// Goal: operators see members, and change them only after seeing the equivalent command.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,41 +6,13 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { freeAddress } from "../../support/addresses.ts";
 import { usePage } from "./page-test.ts";
-import { callApi, toBase64 } from "./served-page.ts";
+import { callApi } from "./served-page.ts";
 
 const backups = mkdtempSync(join(tmpdir(), "console-backups-"));
 writeFileSync(join(backups, "monday.db"), "a".repeat(2000));
 after(() => rmSync(backups, { recursive: true }));
 
 const shared = usePage({ consoleArgs: [`--backup=${backups}`] });
-
-async function leased(key: string, value: string): Promise<string> {
-  const { endpoint } = shared.member;
-  const { ID } = await callApi<{ ID: string }>(endpoint, "lease/grant", { TTL: 3000 });
-  const hex = BigInt(ID).toString(16);
-  await callApi(endpoint, "kv/put", { key: toBase64(key.replace("LEASE", hex)), value: toBase64(value), lease: ID });
-  return hex;
-}
-
-test("leases show their attached keys; locks and elections show the holder and waiters", async () => {
-  const { page } = shared;
-  const holder = await leased("/locks/job/LEASE", "host-1");
-  const waiting = await leased("/locks/job/LEASE", "host-2");
-  const alive = await leased("/alive/host-3", "here");
-  await shared.open("/leases");
-  const lock = page.getByRole("region", { name: "/locks/job/" });
-  await lock.getByText(holder).waitFor();
-  const text = (await lock.textContent()) ?? "";
-  assert.ok(text.indexOf(holder) < text.indexOf("Waiting"), text);
-  assert.ok(text.indexOf(waiting) > text.indexOf("Waiting"), text);
-  const row = page.getByRole("row", { name: alive });
-  assert.match((await row.textContent()) ?? "", /(49|50) min.*\/alive\/host-3/);
-  await row.getByRole("button", { name: "Revoke …" }).click();
-  await page.getByText(`lease revoke ${alive}`).waitFor();
-  await shared.button("Revoke").click();
-  await shared.notice("The lease was revoked.").waitFor();
-  await row.waitFor({ state: "detached" });
-});
 
 test("a member is added as a learner, and removed, each after its command was shown", async () => {
   const { page } = shared;
@@ -59,7 +31,10 @@ test("a member is added as a learner, and removed, each after its command was sh
   const row = page.getByRole("row", { name: new RegExp(peerUrl) });
   await row.locator(".badge", { hasText: "no response" }).waitFor();
   await row.getByRole("button", { name: "Remove …" }).click();
-  await page.getByText(/member remove [0-9a-f]+$/).waitFor();
+  await page
+    .getByRole("dialog")
+    .getByText(/member remove [0-9a-f]+$/)
+    .waitFor();
   await shared.button("Remove").click();
   await row.waitFor({ state: "detached" });
 });

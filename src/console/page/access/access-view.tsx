@@ -1,10 +1,11 @@
 // Users and roles: listing, administration and permission checks.
 import { useState } from "preact/hooks";
 import type { Role, User } from "../model/permissions.ts";
-import { readAccounts } from "../model/users.ts";
+import { type Accounts, readAccounts } from "../model/users.ts";
 import { type Action, ActionDialog } from "../ui/action-dialog.tsx";
-import { useApp, useLoad } from "../ui/app.ts";
-import { Button, Failure, Note } from "../ui/widgets.tsx";
+import { useApp } from "../ui/app.ts";
+import { Freshness, useLive } from "../ui/live.tsx";
+import { Button, Note } from "../ui/widgets.tsx";
 import {
   type AccountContext,
   deleteRole,
@@ -26,19 +27,18 @@ interface TableProps {
 }
 
 export function AccessView() {
-  const { gateway, user, host, t } = useApp();
-  const { value, error, isLoading, reload } = useLoad(() => readAccounts(gateway, user), []);
+  const { user, host, t } = useApp();
+  const accounts = useLive<Accounts>((gateway, previous) => readAccounts(gateway, { user, previous }), {
+    everyMs: 5_000,
+  });
+  const { value } = accounts;
   const [pending, setPending] = useState<Pending>();
-  const dialog = { onClose: () => setPending(undefined), onDone: reload };
+  const dialog = { onClose: () => setPending(undefined) };
   const context = value && { t, command: host.command, accounts: value };
   return (
     <div class="page">
-      <div class="title-row">
-        <h1>{t.accessTitle}</h1>
-        <Button onClick={reload}>{t.refresh}</Button>
-      </div>
-      <Failure error={error} onRetry={reload} />
-      {value === undefined && isLoading && <p class="faint">{t.loading}</p>}
+      <h1>{t.accessTitle}</h1>
+      <Freshness of={accounts} />
       {context !== undefined && (
         <>
           <AuthState context={context} onChange={setPending} />

@@ -23,7 +23,6 @@ export type AccountFormKind =
 interface AccountFormProps {
   readonly context: AccountContext;
   readonly onClose: () => void;
-  readonly onDone: () => void;
 }
 
 export function AccountForm({ kind: form, ...props }: AccountFormProps & { readonly kind: AccountFormKind }) {

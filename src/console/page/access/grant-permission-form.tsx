@@ -39,7 +39,6 @@ interface GrantPermissionFormProps {
   readonly role: Role;
   readonly context: AccountContext;
   readonly onClose: () => void;
-  readonly onDone: () => void;
 }
 
 export function GrantPermissionForm({ role, context, ...dialog }: GrantPermissionFormProps) {

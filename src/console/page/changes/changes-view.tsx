@@ -3,10 +3,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { type ByteText, noBytes, prefixEnd } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";
 import { comparableText, detectFormats } from "../model/formats.ts";
-import type { RejectedError } from "../model/gateway.ts";
+import { isConnectionFailure } from "../model/gateway.ts";
+import { readRange } from "../model/kv.ts";
 import { type KeyEvent, watch } from "../model/watch.ts";
 import { useApp } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
+import { useLive } from "../ui/live.tsx";
 import { formatRoute, goTo, type Target } from "../ui/route.ts";
 import { Button, Failure, Field, Note } from "../ui/widgets.tsx";
 
@@ -20,23 +22,30 @@ interface SeenEvent {
 const eventsMax = 1000;
 
 function useEvents(prefix: ByteText, isPaused: boolean) {
-  const { gateway } = useApp();
+  const { live } = useApp();
   const [events, setEvents] = useState<readonly SeenEvent[]>([]);
-  const [error, setError] = useState<RejectedError>();
+  const [error, setError] = useState<unknown>();
+  const [isConnected, setConnected] = useState(false);
+  // Changes before this revision were compacted before they were received.
+  const [gap, setGap] = useState<bigint>();
+  const [attempts, setAttempts] = useState(0);
   const next = useRef<{ revision: bigint | undefined; id: number }>({ revision: undefined, id: 0 });
   useEffect(() => {
     next.current.revision = undefined;
     setEvents([]);
+    setGap(undefined);
   }, [prefix]);
   useEffect(() => {
     if (isPaused) return;
     setError(undefined);
-    return watch(gateway, {
+    const closed = new AbortController();
+    const close = watch(live.inBackground(closed.signal), {
       key: prefix,
       end: prefixEnd(prefix),
       from: next.current.revision,
       onStart: (revision) => {
         next.current.revision = revision;
+        setConnected(true);
       },
       onEvents: (news) => {
         const time = new Date();
@@ -44,10 +53,34 @@ function useEvents(prefix: ByteText, isPaused: boolean) {
         next.current.revision = news.at(-1)!.entry.modRevision + 1n;
         setEvents((events) => [...seen, ...events].slice(0, eventsMax));
       },
-      onRejected: setError,
+      onCompacted: setGap,
+      onInterrupted: () => setConnected(false),
+      onRejected: (error) => {
+        setConnected(false);
+        setError(error);
+      },
     });
-  }, [gateway, prefix, isPaused]);
-  return { events, error };
+    return () => {
+      close();
+      closed.abort();
+      setConnected(false);
+    };
+  }, [live, prefix, isPaused, attempts]);
+  // A watch stays open while its member has no leader, and while `etcdctl console` looks for another member.
+  const probe = useLive(
+    (gateway) => readRange(gateway, { key: prefix, end: prefixEnd(prefix), limit: 1, keysOnly: true }),
+    {
+      everyMs: 5_000,
+      inputs: [prefix],
+    },
+  );
+  return {
+    events,
+    error,
+    gap,
+    isConnected: isConnected && !isConnectionFailure(probe.error),
+    retry: () => setAttempts(attempts + 1),
+  };
 }
 
 export function ChangesView({ target }: { readonly target: Target | undefined }) {
@@ -56,7 +89,7 @@ export function ChangesView({ target }: { readonly target: Target | undefined })
   const [text, setText] = useState(showBytes(prefix));
   const [isPaused, setPaused] = useState(false);
   const [openId, setOpenId] = useState<number>();
-  const { events, error } = useEvents(prefix, isPaused);
+  const { events, error, gap, isConnected, retry } = useEvents(prefix, isPaused);
   const parsed = parseBytes(text);
   useEffect(() => setText(showBytes(prefix)), [prefix]);
   return (
@@ -84,11 +117,14 @@ export function ChangesView({ target }: { readonly target: Target | undefined })
           {isPaused ? t.resume : t.pause}
         </Button>
       </form>
-      <Failure error={error} />
+      <Failure error={error} onRetry={retry} />
       <p class="small faint" role="status">
-        {isPaused ? t.pausedHint : t.watchingHint(prefix === "" ? t.allKeys : showBytes(prefix))}
+        {isPaused && t.pausedHint}
+        {isConnected && t.watchingHint(prefix === "" ? t.allKeys : showBytes(prefix))}
+        {!isPaused && !isConnected && error === undefined && t.connectingHint}
       </p>
-      {events.length === 0 && !isPaused && <Note>{t.noChangesYet}</Note>}
+      {gap !== undefined && <Note kind="warning">{t.changesCompacted(format.number(gap))}</Note>}
+      {events.length === 0 && isConnected && gap === undefined && <Note>{t.noChangesYet}</Note>}
       {events.length > 0 && (
         <table class="events">
           <thead>

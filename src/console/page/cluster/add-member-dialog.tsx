@@ -5,14 +5,13 @@ import { addCommand, addMember } from "./actions.ts";
 
 interface AddMemberDialogProps {
   readonly onClose: () => void;
-  readonly onDone: () => void;
 }
 
 function splitUrls(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter((url) => url !== "");
 }
 
-export function AddMemberDialog({ onClose, onDone }: AddMemberDialogProps) {
+export function AddMemberDialog({ onClose }: AddMemberDialogProps) {
   const { gateway, t, host } = useApp();
   const [name, setName] = useState("");
   const [urls, setUrls] = useState("");
@@ -30,7 +29,6 @@ export function AddMemberDialog({ onClose, onDone }: AddMemberDialogProps) {
     } catch (error) {
       setError(error);
     }
-    onDone();
   };
   return (
     <Dialog title={t.addMember} onClose={onClose}>

@@ -2,8 +2,9 @@
 import { useState } from "preact/hooks";
 import type { ConsoleMember, ConsoleMembers } from "../../contract.ts";
 import { type Action, ActionDialog } from "../ui/action-dialog.tsx";
-import { useApp, useLoad, useRefresh } from "../ui/app.ts";
-import { Button, Failure, Note } from "../ui/widgets.tsx";
+import { useApp } from "../ui/app.ts";
+import { Freshness, useLive } from "../ui/live.tsx";
+import { Button, Note } from "../ui/widgets.tsx";
 import {
   type ActionContext,
   defragment,
@@ -20,30 +21,27 @@ import { Charts } from "./charts.tsx";
 import { Backups, Certificates, Findings, Proxies } from "./reports.tsx";
 
 export function ClusterView() {
-  const { gateway, t, host } = useApp();
-  const members = useLoad((signal) => gateway.callHost<ConsoleMembers>("members", undefined, { signal }), []);
-  const alarms = useLoad(() => readAlarms(gateway), []);
+  const { t, host } = useApp();
+  const members = useLive<ConsoleMembers>((gateway) => gateway.callHost("members"), { everyMs: 5_000 });
+  const alarms = useLive(readAlarms, { everyMs: 5_000 });
   const [action, setAction] = useState<Action>();
   const [isAdding, setAdding] = useState(false);
-  // Do not poll after an error: that would repeat rejected requests and dismissed login prompts.
-  const reload = () => {
-    for (const loaded of [members, alarms]) if (loaded.error === undefined) loaded.reload();
-  };
-  useRefresh(reload, 5_000);
-  const list = [...(members.value?.members ?? [])].sort((a, b) =>
-    memberName(a).localeCompare(memberName(b), undefined, { numeric: true }),
+  // An old state of a member, such as "leader", would mislead.
+  const isCurrent = members.error === undefined;
+  const known: readonly ConsoleMember[] = (members.value?.members ?? []).map(({ status, ...member }) =>
+    isCurrent && status ? { ...member, status } : member,
   );
+  const list = known.toSorted((a, b) => memberName(a).localeCompare(memberName(b), undefined, { numeric: true }));
   const context: ActionContext = { t, command: host.command, members: list };
   const nameOf = (id: string) =>
     id === "0" ? t.wholeCluster : memberName(list.find((member) => member.id === id) ?? { id, name: "" });
-  const dialog = { onClose: () => setAction(undefined), onDone: reload };
   return (
     <div class="page">
       <div class="title-row">
         <h1>{t.clusterTitle}</h1>
         <Button onClick={() => setAdding(true)}>{t.addMemberDots}</Button>
       </div>
-      <Failure error={members.error} onRetry={members.reload} />
+      <Freshness of={members} />
       {alarms.value !== undefined && alarms.value.length > 0 && (
         <Note kind="bad">
           <span role="alert">
@@ -52,7 +50,6 @@ export function ClusterView() {
           <Button onClick={() => setAction(disarm(alarms.value!, context))}>{t.disarmDots}</Button>
         </Note>
       )}
-      {members.value === undefined && members.isLoading && <p class="faint">{t.loading}</p>}
       {members.value !== undefined && (
         <div class="scrolled">
           <table class="members">
@@ -75,7 +72,7 @@ export function ClusterView() {
           </table>
         </div>
       )}
-      {alarms.value?.length === 0 && <p class="faint small">{t.noAlarms}</p>}
+      {alarms.value?.length === 0 && alarms.error === undefined && <p class="faint small">{t.noAlarms}</p>}
       {members.value !== undefined && <Charts latest={members.value} members={list} />}
       <Proxies />
       <Findings />
@@ -83,8 +80,8 @@ export function ClusterView() {
         <Certificates />
         <Backups />
       </div>
-      {action !== undefined && <ActionDialog action={action} {...dialog} />}
-      {isAdding && <AddMemberDialog onClose={() => setAdding(false)} onDone={reload} />}
+      {action !== undefined && <ActionDialog action={action} onClose={() => setAction(undefined)} />}
+      {isAdding && <AddMemberDialog onClose={() => setAdding(false)} />}
     </div>
   );
 }

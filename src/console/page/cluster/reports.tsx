@@ -10,8 +10,9 @@ import type {
 } from "../../contract.ts";
 import { code, RejectedError } from "../model/gateway.ts";
 import { groupFindings } from "../model/group-findings.ts";
-import { type App, type Loaded, useApp, useLoad } from "../ui/app.ts";
-import { Button, describeError, Failure, Note } from "../ui/widgets.tsx";
+import { type App, useApp } from "../ui/app.ts";
+import { Freshness, type Live, useLive } from "../ui/live.tsx";
+import { Button, describeError, Note } from "../ui/widgets.tsx";
 
 /** "Not found" and "permission denied" are not cluster failures. */
 function missingBecause(app: App, error: unknown): string | undefined {
@@ -23,7 +24,7 @@ function missingBecause(app: App, error: unknown): string | undefined {
 interface ReportProps {
   readonly title: string;
   readonly query: ConsoleQuery;
-  readonly loaded: Loaded<unknown>;
+  readonly loaded: Live<unknown>;
   readonly children: ComponentChildren;
 }
 
@@ -43,20 +44,21 @@ function Report({ title, query, loaded, children }: ReportProps) {
           </Button>
         )}
       </div>
-      {reason === undefined && missing === undefined && <Failure error={loaded.error} />}
-      {(reason ?? missing) !== undefined && <p class="faint">{reason ?? missing}</p>}
-      {reason === undefined && loaded.isLoading && loaded.value === undefined && <p class="faint">{t.loading}</p>}
+      {(reason ?? missing) === undefined ? <Freshness of={loaded} /> : <p class="faint">{reason ?? missing}</p>}
       {children}
     </section>
   );
 }
 
-function useReport<T>(query: ConsoleQuery, request?: object): Loaded<T | undefined> {
-  const { gateway, host } = useApp();
-  return useLoad(async (signal) => {
-    if (host.unanswered[query] !== undefined) return undefined;
-    return gateway.callHost<T>(query, request, { signal });
-  }, []);
+/** A change of the cluster's health refreshes every report at once, so these intervals can be long. */
+const intervalsMs = { proxies: 10_000, doctor: 30_000, backups: 30_000, certificates: 60_000 } as const;
+
+function useReport<T>(query: keyof typeof intervalsMs, request?: object): Live<T | undefined> {
+  const { host } = useApp();
+  return useLive<T | undefined>(
+    async (gateway) => (host.unanswered[query] === undefined ? gateway.callHost<T>(query, request) : undefined),
+    { everyMs: intervalsMs[query] },
+  );
 }
 
 const findingKinds = { fine: "good", note: "plain", warning: "warning", problem: "bad" } as const;

@@ -17,10 +17,9 @@ interface CopyDialogProps {
   /** If true, the source keys are deleted after copying. */
   readonly isMove: boolean;
   readonly onClose: () => void;
-  readonly onChange: () => void;
 }
 
-export function CopyDialog({ range, from, isMove, onClose, onChange }: CopyDialogProps) {
+export function CopyDialog({ range, from, isMove, onClose }: CopyDialogProps) {
   const { gateway, t } = useApp();
   const [text, setText] = useState(showBytes(from));
   const [revision, setRevision] = useState(0n);
@@ -53,8 +52,7 @@ export function CopyDialog({ range, from, isMove, onClose, onChange }: CopyDialo
         atOnce={moveAtOnce}
         finish={isMove ? deleteOld : undefined}
         onClose={onClose}
-        onChange={(isWhole) => {
-          onChange();
+        onFinished={(isWhole) => {
           // After a partial copy, the report stays open.
           if (isWhole && to !== undefined) goTo("keys", { kind: isPrefix ? "prefix" : "key", bytes: to });
         }}

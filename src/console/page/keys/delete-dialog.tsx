@@ -3,14 +3,14 @@ import { showBytes } from "../model/escapes.ts";
 import { type KeyRange, readRange } from "../model/kv.ts";
 import { deleteRange } from "../model/transactions.ts";
 import { applyTransfer, copyPages, examplesMax } from "../model/transfer.ts";
-import { type App, useApp, useLoad } from "../ui/app.ts";
+import { type App, useApp } from "../ui/app.ts";
+import { useLive } from "../ui/live.tsx";
 import { Button, Dialog, Failure } from "../ui/widgets.tsx";
 import { listKeys } from "./transfer-form.tsx";
 
 interface DeleteDialogProps {
   readonly range: KeyRange;
   readonly onClose: () => void;
-  readonly onChange: () => void;
 }
 
 /** Restores the missing keys of a range to their state before the deletion. */
@@ -33,7 +33,7 @@ async function undoDeletion(
   }
 }
 
-export function DeleteDialog({ range, onClose, onChange }: DeleteDialogProps) {
+export function DeleteDialog({ range, onClose }: DeleteDialogProps) {
   const app = useApp();
   const { gateway, t, format, notify } = app;
   const [error, setError] = useState<unknown>();
@@ -42,7 +42,7 @@ export function DeleteDialog({ range, onClose, onChange }: DeleteDialogProps) {
     value,
     error: loadError,
     reload,
-  } = useLoad((signal) => readRange(gateway, { ...range, limit: examplesMax, keysOnly: true, signal }), []);
+  } = useLive((gateway) => readRange(gateway, { ...range, limit: examplesMax, keysOnly: true }), { everyMs: "once" });
   const remove = async (seenRevision: bigint) => {
     setDeleting(true);
     setError(undefined);
@@ -54,13 +54,9 @@ export function DeleteDialog({ range, onClose, onChange }: DeleteDialogProps) {
         return;
       }
       const { deleted, revision } = outcome;
-      const undo = () =>
-        undoDeletion(app, { range, revision })
-          .catch(() => notify({ text: t.undoFailed }))
-          .finally(onChange);
+      const undo = () => undoDeletion(app, { range, revision }).catch(() => notify({ text: t.undoFailed }));
       notify({ text: t.haveDeleted(deleted, format.number(deleted)), action: { label: t.undo, run: undo } });
       onClose();
-      onChange();
     } catch (error) {
       setError(error);
     } finally {

@@ -1,4 +1,4 @@
-// Unsaved edits. They survive navigation, a lost connection and a login.
+// Unsaved edits. They survive navigation, a lost connection and an expired login.
 import type { ByteText } from "../model/bytes.ts";
 import type { Format } from "../model/formats.ts";
 import type { Entry } from "../model/kv.ts";
@@ -14,6 +14,10 @@ const drafts = new Map<ByteText, Draft>();
 
 export function getDraft(key: ByteText): Draft | undefined {
   return drafts.get(key);
+}
+
+export function countDrafts(): number {
+  return drafts.size;
 }
 
 export function storeDraft(key: ByteText, draft: Draft | undefined): void {

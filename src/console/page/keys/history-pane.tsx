@@ -1,84 +1,74 @@
 // A key's retained versions, with diffs and restore.
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { ConsoleWriters } from "../../contract.ts";
 import { type ByteText, noBytes } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import { comparableText, detectFormats } from "../model/formats.ts";
 import type { Gateway } from "../model/gateway.ts";
 import { findEarlierVersions, readVersions, type Version, type Versions } from "../model/history.ts";
+import { readRange } from "../model/kv.ts";
 import { isLeaseMissing } from "../model/leases.ts";
 import { change } from "../model/transactions.ts";
-import { useApp, useLoad } from "../ui/app.ts";
+import { useApp } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
+import { Freshness, useLive } from "../ui/live.tsx";
 import { Button, Choice, describeError, Failure } from "../ui/widgets.tsx";
 import type { KeyState } from "./live-entry.ts";
 
 interface HistoryPaneProps {
   readonly name: ByteText;
   readonly current: KeyState;
-  readonly onSaved: (isListChanged: boolean) => void;
 }
 
 const versionsPerStep = 20;
 
 interface History extends Versions {
+  /** The state of the key for which it was read. */
+  readonly of: KeyState;
   /** The history before the key's latest creation was searched too. */
   readonly isWhole: boolean;
 }
 
-interface HistoryStep {
-  readonly name: ByteText;
-  readonly before: bigint;
-  readonly signal: AbortSignal;
-}
-
-async function readMore(
-  gateway: Gateway,
-  known: History | undefined,
-  { name, before, signal }: HistoryStep,
-): Promise<History> {
-  const versions = known?.versions ?? [];
-  const oldest = versions.at(-1)?.revision ?? before;
-  if (known?.before === "absent") {
-    const earlier = await findEarlierVersions(gateway, { key: name, before: oldest, signal });
-    return { versions: [...versions, ...earlier], before: "absent", isWhole: true };
+async function readMore(gateway: Gateway, key: ByteText, known: History): Promise<History> {
+  const { of, versions } = known;
+  const before = versions.at(-1)?.revision ?? (await readRange(gateway, { key, countOnly: true })).revision + 1n;
+  if (known.before === "absent") {
+    const earlier = await findEarlierVersions(gateway, { key, before });
+    return { of, versions: [...versions, ...earlier], before: "absent", isWhole: true };
   }
-  const more = await readVersions(gateway, { key: name, before: oldest, wanted: versionsPerStep });
-  return { versions: [...versions, ...more.versions], before: more.before, isWhole: false };
+  const more = await readVersions(gateway, { key, before, wanted: versionsPerStep });
+  return { of, versions: [...versions, ...more.versions], before: more.before, isWhole: false };
 }
 
-function useHistory(name: ByteText, before: bigint) {
-  const { gateway } = useApp();
-  const [steps, setSteps] = useState(1);
-  const known = useRef<{ readonly before: bigint; readonly history: History }>(undefined);
-  const loaded = useLoad(
-    async (signal) => {
-      const step = { name, before, signal };
-      const last = known.current?.before === before ? known.current.history : undefined;
-      let history = await readMore(gateway, last, step);
+/** Each reload adds a step to the history, until the key changes. */
+function useHistory(key: ByteText, current: KeyState) {
+  return useLive<History>(
+    async (gateway, previous) => {
+      const empty = { of: current, versions: [], before: "more", isWhole: false } as const;
+      const history = await readMore(gateway, key, previous?.of === current ? previous : empty);
       // A deleted key has only versions from before its deletion.
-      const isGone = history.versions.length === 0 && history.before === "absent";
-      if (isGone && !history.isWhole) history = await readMore(gateway, history, step);
-      known.current = { before, history };
-      return history;
+      const isGone = history.versions.length === 0 && history.before === "absent" && !history.isWhole;
+      return isGone ? readMore(gateway, key, history) : history;
     },
-    [before, steps],
+    { everyMs: "once", inputs: [current] },
   );
-  return { ...loaded, more: () => setSteps(steps + 1) };
 }
 
 /** The authors of the changes, or the error from looking them up, or the command that lists them. */
 function useWriters(versions: readonly Version[]) {
   const app = useApp();
-  const { gateway, host } = app;
+  const { host } = app;
   const changes = versions.map(({ revision, kind }) => ({
     revision: String(revision),
     type: kind === "put" ? "PUT" : "DELETE",
   }));
-  const { value, error } = useLoad(async () => {
-    if (host.unanswered.writers !== undefined || changes.length === 0) return undefined;
-    return gateway.callHost<ConsoleWriters>("writers", { changes: changes.slice(0, 1000) });
-  }, [changes.length, changes[0]?.revision]);
+  const { value, error } = useLive(
+    async (gateway) => {
+      if (host.unanswered.writers !== undefined || changes.length === 0) return undefined;
+      return gateway.callHost<ConsoleWriters>("writers", { changes: changes.slice(0, 1000) });
+    },
+    { everyMs: "once", inputs: [changes.length, changes[0]?.revision] },
+  );
   return {
     writers: value?.writers ?? {},
     failure: error === undefined ? undefined : describeError(app, error),
@@ -86,9 +76,10 @@ function useWriters(versions: readonly Version[]) {
   };
 }
 
-export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
+export function HistoryPane({ name, current }: HistoryPaneProps) {
   const { t, format } = useApp();
-  const { value: history, error, isLoading, reload, more } = useHistory(name, current.revision + 1n);
+  const live = useHistory(name, current);
+  const history = live.value;
   const [chosen, setChosen] = useState<bigint>();
   const { writers, failure, command } = useWriters(history?.versions ?? []);
   const versions = history?.versions ?? [];
@@ -99,7 +90,7 @@ export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
   const version = versions[at];
   return (
     <div class="history">
-      <Failure error={error} onRetry={reload} />
+      <Freshness of={live} />
       <div class="versions">
         <ol aria-label={t.versions}>
           {versions.map(({ revision, kind }, index) => (
@@ -117,8 +108,7 @@ export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
             </li>
           ))}
         </ol>
-        {isLoading && <p class="faint pad">{t.loading}</p>}
-        {history !== undefined && !isLoading && <HistoryEnd history={history} onMore={more} />}
+        {history !== undefined && <HistoryEnd history={history} onMore={live.reload} />}
         {failure !== undefined && <p class="faint small pad">{failure}</p>}
         {command !== undefined && (
           <p class="faint small pad">
@@ -127,7 +117,7 @@ export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
         )}
       </div>
       {version !== undefined && (
-        <VersionPane {...{ name, version, current, onSaved }} previous={versions[at + 1]} isNewest={at === 0} />
+        <VersionPane {...{ name, version, current }} previous={versions[at + 1]} isNewest={at === 0} />
       )}
     </div>
   );
@@ -159,7 +149,7 @@ interface VersionPaneProps extends HistoryPaneProps {
   readonly isNewest: boolean;
 }
 
-function VersionPane({ name, version, previous, current, isNewest, onSaved }: VersionPaneProps) {
+function VersionPane({ name, version, previous, current, isNewest }: VersionPaneProps) {
   const { gateway, t, format, notify } = useApp();
   const [against, setAgainst] = useState<"previous" | "current">("previous");
   const [error, setError] = useState<unknown>();
@@ -175,7 +165,6 @@ function VersionPane({ name, version, previous, current, isNewest, onSaved }: Ve
       const lease = (current.entry ?? version.entry)?.lease ?? "0";
       const outcome = await change(gateway, [{ kind: "put", key: name, value: value ?? noBytes, lease, seenRevision }]);
       notify({ text: outcome.kind === "done" ? t.restored : t.notSavedChanged });
-      onSaved(current.entry === undefined);
     } catch (error) {
       setError(isLeaseMissing(error) ? new Error(`${t.expiredKeys(1, format.number(1))} ${showBytes(name)}`) : error);
     }

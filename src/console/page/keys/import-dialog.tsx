@@ -12,7 +12,6 @@ import { TransferForm } from "./transfer-form.tsx";
 interface ImportDialogProps {
   readonly prefix: ByteText;
   readonly onClose: () => void;
-  readonly onChange: () => void;
 }
 
 function describeImportError(t: Texts, error: ImportError): string {
@@ -30,7 +29,7 @@ function describeImportError(t: Texts, error: ImportError): string {
   }
 }
 
-export function ImportDialog({ prefix, onClose, onChange }: ImportDialogProps) {
+export function ImportDialog({ prefix, onClose }: ImportDialogProps) {
   const { t, format } = useApp();
   const [file, setFile] = useState<ImportFile>();
   const [text, setText] = useState(showBytes(prefix));
@@ -58,7 +57,6 @@ export function ImportDialog({ prefix, onClose, onChange }: ImportDialogProps) {
         inputs={[text, file]}
         actionLabel={t.import}
         onClose={onClose}
-        onChange={onChange}
       >
         <div class="field">
           <label for={inputId}>{t.importFile}</label>

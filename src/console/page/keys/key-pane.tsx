@@ -5,8 +5,9 @@ import { showBytes } from "../model/escapes.ts";
 import type { Entry } from "../model/kv.ts";
 import { leaseHex } from "../model/leases.ts";
 import { useApp } from "../ui/app.ts";
+import { Freshness } from "../ui/live.tsx";
 import { formatRoute } from "../ui/route.ts";
-import { Button, Choice, CopyButton, Failure } from "../ui/widgets.tsx";
+import { Button, Choice, CopyButton } from "../ui/widgets.tsx";
 import { CopyDialog } from "./copy-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
 import { getDraft } from "./drafts.ts";
@@ -16,26 +17,22 @@ import { ValuePane } from "./value-pane.tsx";
 
 interface KeyPaneProps {
   readonly name: ByteText;
-  readonly onChange: () => void;
 }
 
-export function KeyPane({ name, onChange }: KeyPaneProps) {
+export function KeyPane({ name }: KeyPaneProps) {
   const { t } = useApp();
-  const { state, error, reload } = useLiveEntry(name);
+  const live = useLiveEntry(name);
+  const state = live.value;
   const [part, setPart] = useState<"value" | "history">("value");
   const [dialog, setDialog] = useState<"copy" | "move" | "delete">();
   const range = { key: name, end: undefined };
-  const onSaved = (isListChanged: boolean) => {
-    reload();
-    if (isListChanged) onChange();
-  };
   return (
     <article class="key-pane">
       <header class="pane-head">
         <h2 class="code">{showBytes(name)}</h2>
         <CopyButton text={showBytes(name)} label={t.copyKeyName} />
       </header>
-      <Failure error={error} onRetry={reload} />
+      <Freshness of={live} />
       {state !== undefined && (
         <>
           {state.entry === undefined ? (
@@ -66,22 +63,16 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
             )}
           </div>
           {part === "history" && getDraft(name) === undefined ? (
-            <HistoryPane name={name} current={state} onSaved={onSaved} />
+            <HistoryPane name={name} current={state} />
           ) : (
-            <ValuePane name={name} state={state} onSaved={onSaved} />
+            <ValuePane name={name} state={state} />
           )}
         </>
       )}
       {(dialog === "copy" || dialog === "move") && (
-        <CopyDialog
-          range={range}
-          from={name}
-          isMove={dialog === "move"}
-          onClose={() => setDialog(undefined)}
-          onChange={onChange}
-        />
+        <CopyDialog range={range} from={name} isMove={dialog === "move"} onClose={() => setDialog(undefined)} />
       )}
-      {dialog === "delete" && <DeleteDialog range={range} onClose={() => setDialog(undefined)} onChange={onChange} />}
+      {dialog === "delete" && <DeleteDialog range={range} onClose={() => setDialog(undefined)} />}
     </article>
   );
 }

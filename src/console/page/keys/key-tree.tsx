@@ -75,6 +75,16 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     const row = rows[at];
     if (row === undefined) return;
     setActiveId(rowId(row));
+    scrollTo(at);
+  };
+  // A new selection is scrolled into view as soon as it has a row.
+  const selection = selected && `${selected.kind}:${selected.bytes}`;
+  const hasSelectedRow = rows[active] !== undefined && isSelected(rows[active], selected);
+  useEffect(() => setActiveId(undefined), [selection]);
+  useEffect(() => {
+    if (hasSelectedRow) scrollTo(active);
+  }, [selection, hasSelectedRow]);
+  const scrollTo = (at: number) => {
     const element = list.current!;
     const top = at * rowPixels;
     if (top < element.scrollTop) element.scrollTop = top;

@@ -1,41 +1,26 @@
 // Keeps the open key up to date.
-import { useEffect, useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { type Entry, readRange } from "../model/kv.ts";
-import { watch } from "../model/watch.ts";
-import { useApp, useLoad } from "../ui/app.ts";
+import { type Live, useLive } from "../ui/live.tsx";
 
 export interface KeyState {
   /** Undefined if there is no such key. */
   readonly entry: Entry | undefined;
-  readonly revision: bigint;
   /** The key changed while it was displayed. */
   readonly isLiveUpdate: boolean;
 }
 
-export function useLiveEntry(key: ByteText) {
-  const { gateway } = useApp();
-  const loaded = useLoad(
-    async (signal): Promise<KeyState> => {
-      const { entries, revision } = await readRange(gateway, { key, signal });
-      return { entry: entries[0], revision, isLiveUpdate: false };
+/** The state stays the same object while the key is unchanged, and its value is not read again. */
+export function useLiveEntry(key: ByteText): Live<KeyState> {
+  return useLive<KeyState>(
+    async (gateway, previous) => {
+      if (previous !== undefined) {
+        const [head] = (await readRange(gateway, { key, keysOnly: true })).entries;
+        if (head?.modRevision === previous.entry?.modRevision) return previous;
+      }
+      const [entry] = (await readRange(gateway, { key })).entries;
+      return { entry, isLiveUpdate: previous !== undefined };
     },
-    [key],
+    { everyMs: 2_000 },
   );
-  const [news, setNews] = useState<KeyState>();
-  const first = loaded.value;
-  useEffect(() => {
-    if (first === undefined) return;
-    setNews(undefined);
-    return watch(gateway, {
-      key,
-      from: first.revision + 1n,
-      onEvents: (events) => {
-        const { kind, entry } = events.at(-1)!;
-        const isThere = kind === "put";
-        setNews({ entry: isThere ? entry : undefined, revision: entry.modRevision, isLiveUpdate: true });
-      },
-    });
-  }, [gateway, first]);
-  return { state: news ?? first, error: loaded.error, reload: loaded.reload };
 }

@@ -4,7 +4,8 @@ import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import { exportHead, exportLine, exportTail } from "../model/export-file.ts";
 import { readPages, readRange } from "../model/kv.ts";
-import { useApp, useLoad } from "../ui/app.ts";
+import { useApp } from "../ui/app.ts";
+import { Freshness, useLive } from "../ui/live.tsx";
 import { formatRoute } from "../ui/route.ts";
 import { Button, Failure, ProgressBar } from "../ui/widgets.tsx";
 import { CopyDialog } from "./copy-dialog.tsx";
@@ -15,31 +16,24 @@ import { RestoreDialog } from "./restore-dialog.tsx";
 
 interface PrefixPaneProps {
   readonly prefix: ByteText;
-  readonly onChange: () => void;
 }
 
 type OpenDialog = "new" | "copy" | "move" | "delete" | "import" | "restore";
 
-export function PrefixPane({ prefix, onChange }: PrefixPaneProps) {
-  const { gateway, t, format } = useApp();
+export function PrefixPane({ prefix }: PrefixPaneProps) {
+  const { t, format } = useApp();
   const [dialog, setDialog] = useState<OpenDialog>();
   const range = { key: prefix, end: prefixEnd(prefix) };
-  const { value, error, reload } = useLoad(
-    (signal) => readRange(gateway, { ...range, countOnly: true, signal }),
-    [prefix],
-  );
-  const changed = () => {
-    reload();
-    onChange();
-  };
-  const common = { onClose: () => setDialog(undefined), onChange: changed };
+  const counted = useLive((gateway) => readRange(gateway, { ...range, countOnly: true }), { everyMs: 5_000 });
+  const count = counted.value?.count;
+  const common = { onClose: () => setDialog(undefined) };
   return (
     <article class="key-pane">
       <header class="pane-head">
         <h2 class="code">{prefix === "" ? t.allKeys : showBytes(prefix)}</h2>
       </header>
-      <Failure error={error} onRetry={reload} />
-      <p class="facts">{value === undefined ? t.loading : t.keysBelow(value.count, format.number(value.count))}</p>
+      <Freshness of={counted} />
+      {count !== undefined && <p class="facts">{t.keysBelow(count, format.number(count))}</p>}
       <div class="tools">
         <Button kind="main" onClick={() => setDialog("new")}>
           {t.newKeyHere}

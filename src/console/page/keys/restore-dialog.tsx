@@ -4,35 +4,29 @@ import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import { findDeletions } from "../model/history.ts";
 import { copyPages } from "../model/transfer.ts";
-import { useApp, useLoad } from "../ui/app.ts";
-import { Dialog, Failure, Field } from "../ui/widgets.tsx";
+import { useApp } from "../ui/app.ts";
+import { Freshness, useLive } from "../ui/live.tsx";
+import { Dialog, Field } from "../ui/widgets.tsx";
 import { TransferForm } from "./transfer-form.tsx";
 
 interface RestoreDialogProps {
   readonly prefix: ByteText;
   readonly onClose: () => void;
-  readonly onChange: () => void;
 }
 
 const deletionsShown = 20;
 
-export function RestoreDialog({ prefix, onClose, onChange }: RestoreDialogProps) {
+export function RestoreDialog({ prefix, onClose }: RestoreDialogProps) {
   const { gateway, t, format } = useApp();
   const [text, setText] = useState("");
   const range = { key: prefix, end: prefixEnd(prefix) };
-  const deletions = useLoad((signal) => findDeletions(gateway, { ...range, signal }), [prefix]);
+  const deletions = useLive((gateway) => findDeletions(gateway, range), { everyMs: "once" });
   const isNumber = /^[1-9]\d{0,18}$/.test(text);
   const plan = async () =>
     copyPages(gateway, { range, from: prefix, to: prefix, revision: BigInt(text), keepsLeases: true });
   return (
     <Dialog title={t.restoreTitle} onClose={onClose}>
-      <TransferForm
-        plan={isNumber ? plan : undefined}
-        inputs={[text]}
-        actionLabel={t.restore}
-        onClose={onClose}
-        onChange={onChange}
-      >
+      <TransferForm plan={isNumber ? plan : undefined} inputs={[text]} actionLabel={t.restore} onClose={onClose}>
         <Field
           label={t.asOfRevision}
           value={text}
@@ -42,9 +36,8 @@ export function RestoreDialog({ prefix, onClose, onChange }: RestoreDialogProps)
           isCode
           hasFocus
         />
-        <Failure error={deletions.error} onRetry={deletions.reload} />
         <h3>{t.lastDeletions}</h3>
-        {deletions.value === undefined && deletions.isLoading && <p class="faint">{t.loading}</p>}
+        <Freshness of={deletions} />
         {deletions.value?.length === 0 && <p class="faint">{t.noDeletions}</p>}
         <ul class="deletions">
           {deletions.value?.slice(0, deletionsShown).map(({ revision, keys, example }) => (

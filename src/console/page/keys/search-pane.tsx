@@ -1,20 +1,24 @@
 // Search results. Prefix matches appear immediately. Substring search in keys and values runs only on request, as it
 // reads everything.
-import { useEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import { type ByteText, fromText, keyAfter, noBytes, prefixEnd } from "../model/bytes.ts";
-import type { PrefixNode } from "../model/children.ts";
-import { parseBytes } from "../model/escapes.ts";
-import type { KeyRange } from "../model/kv.ts";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type ByteText, noBytes } from "../model/bytes.ts";
+import { listRanges, narrowRoots } from "../model/roots.ts";
 import { search } from "../model/search.ts";
 import { KeyTree, type TreeRoots } from "../model/tree.ts";
 import { useApp } from "../ui/app.ts";
+import { Freshness } from "../ui/live.tsx";
 import type { Target } from "../ui/route.ts";
 import { Button, Check, Failure, ProgressBar } from "../ui/widgets.tsx";
 import { KeyTreeView } from "./key-tree.tsx";
+import { useLiveTree } from "./live-tree.ts";
 
 interface SearchPaneProps {
+  /** What the user has typed, and the bytes that it stands for. */
   readonly text: string;
-  readonly roots: TreeRoots | undefined;
+  readonly bytes: ByteText;
+  readonly roots: TreeRoots;
+  /** The search of all keys starts whenever this rises. */
+  readonly submissions: number;
   readonly selected: Target | undefined;
   readonly onSelect: (target: Target) => void;
 }
@@ -23,6 +27,8 @@ interface SearchState {
   readonly found: readonly ByteText[];
   readonly searched: number;
   readonly total: number;
+  /** The result is not refreshed, because that would read everything again. */
+  readonly began: Date;
   readonly end?: "whole" | "stopped" | "full";
   readonly error?: unknown;
 }
@@ -30,33 +36,21 @@ interface SearchState {
 /** The search stops at this many results; more would not be useful. */
 const foundMax = 10_000;
 
-/** The ranges that this user may read. */
-function listRanges(roots: TreeRoots | undefined): readonly KeyRange[] {
-  if (roots?.top !== undefined) return [roots.top.range];
-  return (roots?.places ?? []).map((place) =>
-    place.kind === "key" ? { key: place.key, end: keyAfter(place.key) } : place.range,
-  );
-}
-
-export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps) {
+export function SearchPane({ text, bytes, roots, submissions, selected, onSelect }: SearchPaneProps) {
   const { gateway, t, format } = useApp();
   const [inValues, setInValues] = useState(false);
   const [state, setState] = useState<SearchState>();
   const running = useRef<AbortController>(undefined);
-  const [, render] = useReducer((turn: number) => turn + 1, 0);
-  const parsed = parseBytes(text);
-  const prefix = parsed.kind === "bytes" ? parsed.bytes : fromText(text);
-
-  const prefixTree = useMemo(() => {
-    const node: PrefixNode = { kind: "prefix", prefix: noBytes, range: { key: prefix, end: prefixEnd(prefix) } };
-    const options = { roots: { top: node, places: [] }, separator: noBytes };
-    return new KeyTree(gateway, { ...options, onChange: () => render(undefined) });
-  }, [gateway, prefix]);
-  useEffect(() => () => prefixTree.close(), [prefixTree]);
+  const matches = useLiveTree(narrowRoots(roots, bytes), noBytes);
   useEffect(() => {
     setState(undefined);
     return () => running.current?.abort();
-  }, [text]);
+  }, [text, inValues]);
+  const handled = useRef(submissions);
+  useEffect(() => {
+    if (submissions !== handled.current) start();
+    handled.current = submissions;
+  }, [submissions]);
   const foundTree = useMemo(() => {
     const places = (state?.found ?? []).map((key) => ({ kind: "key", key, lease: "0" }) as const);
     const options = { roots: { top: undefined, places }, separator: noBytes };
@@ -64,17 +58,19 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
   }, [state?.found]);
 
   const start = async () => {
+    running.current?.abort();
     const stop = new AbortController();
     running.current = stop;
+    const began = new Date();
     let found: ByteText[] = [];
-    let done: SearchState = { found, searched: 0, total: 0 };
+    let done: SearchState = { found, searched: 0, total: 0, began };
     setState(done);
     try {
       let before = 0;
       for (const range of listRanges(roots)) {
-        for await (const step of search(gateway, { range, text, inValues, signal: stop.signal })) {
+        for await (const step of search(gateway, { range, bytes, inValues, signal: stop.signal })) {
           if (step.found.length > 0) found = [...found, ...step.found];
-          done = { found, searched: before + step.searchedKeys, total: before + step.totalKeys };
+          done = { found, searched: before + step.searchedKeys, total: before + step.totalKeys, began };
           if (stop.signal.aborted) return;
           setState(done);
           if (found.length >= foundMax) return setState({ ...done, end: "full" });
@@ -120,12 +116,15 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
           <p class="small" role="status">
             {isRunning ? t.searching : t.foundKeys(state.found.length, state.end ?? "stopped")}
           </p>
+          <p class="small faint">{t.searchedAt(format.clock(state.began))}</p>
           <Failure error={state.error} onRetry={start} />
         </div>
       )}
       <h3 class="list-title">{state === undefined ? t.beginningWith(text) : t.containing(text)}</h3>
+      {roots.top === undefined && <p class="small faint pad">{t.readableOnly}</p>}
+      {state === undefined && <Freshness of={matches} />}
       <KeyTreeView
-        tree={state === undefined ? prefixTree : foundTree}
+        tree={state === undefined ? matches.tree : foundTree}
         label={state === undefined ? t.beginningWith(text) : t.containing(text)}
         selected={selected}
         onSelect={onSelect}

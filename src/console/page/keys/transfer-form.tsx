@@ -26,7 +26,7 @@ interface TransferFormProps {
   /** Replaces the batched writes if everything fits in one transaction. */
   readonly atOnce?: () => Promise<boolean>;
   readonly onClose: () => void;
-  readonly onChange: (isWhole: boolean) => void;
+  readonly onFinished?: (isWhole: boolean) => void;
 }
 
 type Step =
@@ -76,7 +76,7 @@ export function TransferForm(props: TransferFormProps) {
       setStep({ kind: "writing", total });
       if (preview.overwritten === 0 && (await props.atOnce?.())) {
         setStep({ kind: "done", progress: { ...noProgress, written: preview.created } });
-        return props.onChange(true);
+        return props.onFinished?.(true);
       }
       let progress = noProgress;
       const options = { signal, revision: preview.revision, overwrites };
@@ -86,7 +86,7 @@ export function TransferForm(props: TransferFormProps) {
       const isWhole = progress.kept === 0 && progress.conflicts.length === 0;
       const note = await props.finish?.(isWhole);
       setStep({ kind: "done", progress, note });
-      props.onChange(isWhole && note === undefined);
+      props.onFinished?.(isWhole && note === undefined);
     });
 
   /** A transfer interrupted after its last write still needs `finish`. */

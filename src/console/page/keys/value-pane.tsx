@@ -17,13 +17,11 @@ import type { KeyState } from "./live-entry.ts";
 interface ValuePaneProps {
   readonly name: ByteText;
   readonly state: KeyState;
-  /** @param isListChanged a key was created or deleted */
-  readonly onSaved: (isListChanged: boolean) => void;
 }
 
 const languages = { text: "plain", json: "json", yaml: "yaml", hex: "plain", kubernetes: "yaml" } as const;
 
-export function ValuePane({ name, state: { entry }, onSaved }: ValuePaneProps) {
+export function ValuePane({ name, state: { entry } }: ValuePaneProps) {
   const { t } = useApp();
   const [draft, setDraft] = useState(() => getDraft(name));
   const [chosen, setChosen] = useState<Format>();
@@ -32,7 +30,7 @@ export function ValuePane({ name, state: { entry }, onSaved }: ValuePaneProps) {
     setDraft(draft);
   };
   if (draft !== undefined) {
-    return <DraftPane {...{ name, draft, entry, onSaved }} onDraft={update} />;
+    return <DraftPane {...{ name, draft, entry }} onDraft={update} />;
   }
   const value = entry?.value ?? noBytes;
   const formats = detectFormats(value, name);
@@ -100,7 +98,6 @@ interface DraftPaneProps {
   readonly draft: Draft;
   readonly entry: Entry | undefined;
   readonly onDraft: (draft: Draft | undefined) => void;
-  readonly onSaved: ValuePaneProps["onSaved"];
 }
 
 function useSyntaxError(format: Format, text: string): string | undefined {
@@ -118,7 +115,7 @@ function useSyntaxError(format: Format, text: string): string | undefined {
   return format === "json" && text !== "" ? findJsonError(text) : yamlError;
 }
 
-function DraftPane({ name, draft, entry, onDraft, onSaved }: DraftPaneProps) {
+function DraftPane({ name, draft, entry, onDraft }: DraftPaneProps) {
   const { t } = useApp();
   const [isReviewing, setReviewing] = useState(false);
   const { format, text, base } = draft;
@@ -135,7 +132,7 @@ function DraftPane({ name, draft, entry, onDraft, onSaved }: DraftPaneProps) {
     return <EditConflict {...{ draft, entry, value }} onDraft={decide} />;
   }
   if (isReviewing && value !== undefined) {
-    const save = { name, draft, value, onDraft, onSaved, onBack: () => setReviewing(false) };
+    const save = { name, draft, value, onDraft, onBack: () => setReviewing(false) };
     return <Review {...save} />;
   }
   const setFormat = (next: Format) => {
@@ -190,7 +187,7 @@ interface ReviewProps extends Omit<DraftPaneProps, "entry"> {
   readonly onBack: () => void;
 }
 
-function Review({ name, draft, value, onDraft, onSaved, onBack }: ReviewProps) {
+function Review({ name, draft, value, onDraft, onBack }: ReviewProps) {
   const { gateway, t, notify } = useApp();
   const [error, setError] = useState<unknown>();
   const [isSaving, setSaving] = useState(false);
@@ -201,7 +198,6 @@ function Review({ name, draft, value, onDraft, onSaved, onBack }: ReviewProps) {
       base === undefined ? { kind: "delete", ...seen } : { kind: "put", value: base.value, ...seen },
     ]);
     notify({ text: outcome.kind === "done" ? t.undone : t.undoTooLate });
-    onSaved(base === undefined);
   };
   const save = async () => {
     setSaving(true);
@@ -213,7 +209,7 @@ function Review({ name, draft, value, onDraft, onSaved, onBack }: ReviewProps) {
       if (outcome.kind === "conflict" && current?.value !== value) {
         // The conflicting value arrives with the live entry, and is shown beside the draft.
         notify({ text: t.notSavedChanged });
-        return onSaved(false);
+        return;
       }
       const revision = outcome.kind === "done" ? outcome.revision : current!.modRevision;
       onDraft(undefined);
@@ -221,7 +217,6 @@ function Review({ name, draft, value, onDraft, onSaved, onBack }: ReviewProps) {
         text: t.saved,
         action: { label: t.undo, run: () => undo(revision).catch(() => notify({ text: t.undoFailed })) },
       });
-      onSaved(base === undefined);
     } catch (error) {
       setError(error);
     } finally {

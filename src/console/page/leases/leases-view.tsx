@@ -1,102 +1,48 @@
 // Leases, their attached keys, and the locks and elections built on them.
-import { useEffect, useState } from "preact/hooks";
-import type { ByteText } from "../model/bytes.ts";
+import { useState } from "preact/hooks";
+import type { ConsoleLease, ConsoleLeases, ConsoleLockQueue } from "../../contract.ts";
+import { fromBase64 } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import type { Gateway } from "../model/gateway.ts";
-import {
-  findLockPrefix,
-  type Lease,
-  type LockQueue,
-  leaseHex,
-  listLeases,
-  readLease,
-  readLockQueue,
-} from "../model/leases.ts";
-import { isDenied } from "../model/users.ts";
-import { type App, useApp, useLoad } from "../ui/app.ts";
+import { leaseHex } from "../model/leases.ts";
+import { type Action, ActionDialog } from "../ui/action-dialog.tsx";
+import { type App, useApp } from "../ui/app.ts";
+import { Freshness, useLive } from "../ui/live.tsx";
 import { formatRoute } from "../ui/route.ts";
-import { Button, Command, Dialog, Failure, Note } from "../ui/widgets.tsx";
+import { Button, Note } from "../ui/widgets.tsx";
 
-interface LeaseList {
-  readonly total: number;
-  readonly leases: readonly Lease[];
-  readonly contests: readonly LockQueue[];
-  readonly readAt: number;
-}
-
-const leasesPerStep = 200;
-/** Browsers open six connections to a server. */
-const readersMax = 5;
-
-async function readAll<T, R>(items: readonly T[], read: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = new Array(items.length);
-  const entries = items.entries();
-  const reader = async () => {
-    for (const [at, item] of entries) results[at] = await read(item);
-  };
-  await Promise.all(Array.from({ length: readersMax }, reader));
-  return results;
-}
-
-async function readLeases(gateway: Gateway, wanted: number, signal: AbortSignal): Promise<LeaseList> {
-  const ids = await listLeases(gateway);
-  const found = await readAll(ids.slice(0, wanted), (id) => readLease(gateway, id, signal));
-  const leases = found.filter((lease) => lease !== undefined);
-  const prefixes = new Set<ByteText>();
-  for (const { id, keys } of leases) {
-    for (const key of keys) {
-      const prefix = findLockPrefix(key, id);
-      if (prefix !== undefined) prefixes.add(prefix);
-    }
-  }
-  const contests = await readAll([...prefixes], (prefix) =>
-    readLockQueue(gateway, prefix, signal).catch((error: unknown) => {
-      if (isDenied(error)) return { prefix, entries: [] };
-      throw error;
-    }),
-  );
-  return {
-    total: ids.length,
-    leases: leases.sort((a, b) => a.secondsLeft - b.secondsLeft),
-    contests: contests.filter(({ entries }) => entries.length > 0),
-    readAt: Date.now(),
-  };
-}
-
-/** The current time, updated every second. */
-function useNow(): number {
-  const [now, setNow] = useState(Date.now);
-  useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), 1000);
-    return () => clearInterval(timer);
-  }, []);
-  return now;
-}
+const rowsPerStep = 200;
 
 export function LeasesView() {
-  const { gateway, t, format } = useApp();
-  const [wanted, setWanted] = useState(leasesPerStep);
-  const [revoked, setRevoked] = useState<Lease>();
-  const loaded = useLoad((signal) => readLeases(gateway, wanted, signal), [wanted]);
-  const now = useNow();
-  const { value, error, reload } = loaded;
+  const app = useApp();
+  const { t, format } = app;
+  const [limit, setLimit] = useState(rowsPerStep);
+  const [revoked, setRevoked] = useState<ConsoleLease>();
+  const live = useLive<ConsoleLeases>((gateway) => gateway.callHost("leases", { limit }), {
+    everyMs: 2_000,
+    inputs: [limit],
+  });
+  const { value } = live;
+  const more = (shown: number, total: number) =>
+    shown < total && (
+      <p>
+        {t.rowsShown(format.number(shown), format.number(total))}{" "}
+        <Button onClick={() => setLimit(limit + rowsPerStep)}>{t.showMore}</Button>
+      </p>
+    );
   return (
     <div class="page">
-      <div class="title-row">
-        <h1>{t.leasesTitle}</h1>
-        <Button onClick={reload}>{t.refresh}</Button>
-      </div>
-      <Failure error={error} onRetry={reload} />
-      {value === undefined && loaded.isLoading && <p class="faint">{t.loading}</p>}
+      <h1>{t.leasesTitle}</h1>
+      <Freshness of={live} />
       {value !== undefined && (
         <>
           <h2>{t.contests}</h2>
-          {value.contests.length === 0 && <Note>{t.noContests}</Note>}
+          {value.queueCount === 0 && <Note>{t.noContests}</Note>}
           <div class="cards">
-            {value.contests.map((contest) => (
-              <LockQueueCard key={contest.prefix} contest={contest} />
+            {value.queues.map((queue) => (
+              <LockQueueCard key={queue.prefix} queue={queue} />
             ))}
           </div>
+          {more(value.queues.length, value.queueCount)}
           <h2>{t.leases}</h2>
           {value.leases.length === 0 ? (
             <Note>{t.noLeases}</Note>
@@ -115,10 +61,10 @@ export function LeasesView() {
                 {value.leases.map((lease) => (
                   <tr key={lease.id}>
                     <td class="code">{leaseHex(lease.id)}</td>
-                    <td class="number nowrap">{format.seconds(lease.secondsLeft - (now - value.readAt) / 1000)}</td>
+                    <td class="number nowrap">{format.seconds(lease.secondsLeft)}</td>
                     <td class="number nowrap">{format.seconds(lease.grantedSeconds)}</td>
                     <td>
-                      <LeasedKeys keys={lease.keys} />
+                      <LeasedKeys lease={lease} />
                     </td>
                     <td>
                       <Button kind="quiet" onClick={() => setRevoked(lease)}>
@@ -130,52 +76,59 @@ export function LeasesView() {
               </tbody>
             </table>
           )}
-          {value.total > wanted && (
-            <p>
-              {t.leasesShown(format.number(value.leases.length), format.number(value.total))}{" "}
-              <Button onClick={() => setWanted(wanted + leasesPerStep)}>{t.showMore}</Button>
-            </p>
-          )}
+          {more(value.leases.length, value.leaseCount)}
         </>
       )}
       {revoked !== undefined && (
-        <RevokeDialog lease={revoked} onClose={() => setRevoked(undefined)} onChange={reload} />
+        <ActionDialog action={revoke(revoked, app)} onClose={() => setRevoked(undefined)}>
+          <LeasedKeys lease={revoked} />
+        </ActionDialog>
       )}
     </div>
   );
 }
 
-const keysShown = 5;
+function revoke({ id, keyCount }: ConsoleLease, { t, format, host }: App): Action {
+  return {
+    title: t.revokeTitle,
+    explanation: t.revokeHint(keyCount, format.number(keyCount)),
+    label: t.revoke,
+    command: `${host.command} lease revoke ${leaseHex(id)}`,
+    isDangerous: true,
+    run: (gateway) => gateway.call("lease/revoke", { ID: id }),
+  };
+}
 
-function LeasedKeys({ keys }: { readonly keys: readonly ByteText[] }) {
+function LeasedKeys({ lease: { keys, keyCount } }: { readonly lease: ConsoleLease }) {
   const { t, format } = useApp();
-  if (keys.length === 0) return <span class="faint">{t.noKeys}</span>;
+  if (keyCount === 0) return <span class="faint">{t.noKeys}</span>;
   return (
     <ul class="plain code">
-      {keys.slice(0, keysShown).map((key) => (
+      {keys.map(fromBase64).map((key) => (
         <li key={key}>
           <a href={formatRoute("keys", { kind: "key", bytes: key })}>{showBytes(key)}</a>
         </li>
       ))}
-      {keys.length > keysShown && <li>{t.andMore(format.number(keys.length - keysShown))}</li>}
+      {keyCount > keys.length && <li>{t.andMore(format.number(keyCount - keys.length))}</li>}
     </ul>
   );
 }
 
-function LockQueueCard({ contest: { prefix, entries } }: { readonly contest: LockQueue }) {
-  const { t } = useApp();
+function LockQueueCard({ queue: { prefix, entries, entryCount } }: { readonly queue: ConsoleLockQueue }) {
+  const { t, format } = useApp();
   const [holder, ...waiting] = entries;
-  const line = (entry: (typeof entries)[number]) => (
+  const name = showBytes(fromBase64(prefix));
+  const line = ({ key, lease, value }: (typeof entries)[number]) => (
     <>
-      <a class="code" href={formatRoute("keys", { kind: "key", bytes: entry.key })}>
-        {leaseHex(entry.lease)}
+      <a class="code" href={formatRoute("keys", { kind: "key", bytes: fromBase64(key) })}>
+        {leaseHex(lease)}
       </a>
-      {entry.value !== "" && <span class="code value-line">{showBytes(entry.value).slice(0, 80)}</span>}
+      {value !== "" && <span class="code value-line">{showBytes(fromBase64(value))}</span>}
     </>
   );
   return (
-    <section class="card" aria-label={showBytes(prefix)}>
-      <h3 class="code">{showBytes(prefix)}</h3>
+    <section class="card" aria-label={name}>
+      <h3 class="code">{name}</h3>
       <dl>
         <dt>{t.holds}</dt>
         <dd>{line(holder!)}</dd>
@@ -190,48 +143,9 @@ function LockQueueCard({ contest: { prefix, entries } }: { readonly contest: Loc
               ))}
             </ol>
           )}
+          {entryCount > entries.length && t.andMore(format.number(entryCount - entries.length))}
         </dd>
       </dl>
     </section>
-  );
-}
-
-interface RevokeDialogProps {
-  readonly lease: Lease;
-  readonly onClose: () => void;
-  readonly onChange: () => void;
-}
-
-async function revoke({ gateway }: App, { id }: Lease): Promise<void> {
-  await gateway.call("lease/revoke", { ID: id });
-}
-
-function RevokeDialog({ lease, onClose, onChange }: RevokeDialogProps) {
-  const app = useApp();
-  const { t, format, host, notify } = app;
-  const [error, setError] = useState<unknown>();
-  const run = async () => {
-    try {
-      await revoke(app, lease);
-      notify({ text: t.revoked });
-      onClose();
-      onChange();
-    } catch (error) {
-      setError(error);
-    }
-  };
-  return (
-    <Dialog title={t.revokeTitle} onClose={onClose}>
-      <p>{t.revokeHint(lease.keys.length, format.number(lease.keys.length))}</p>
-      <LeasedKeys keys={lease.keys} />
-      <Failure error={error} />
-      <Command>{`${host.command} lease revoke ${leaseHex(lease.id)}`}</Command>
-      <footer>
-        <Button kind="danger" onClick={run}>
-          {t.revoke}
-        </Button>
-        <Button onClick={onClose}>{t.cancel}</Button>
-      </footer>
-    </Dialog>
   );
 }

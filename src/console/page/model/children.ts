@@ -63,9 +63,10 @@ export async function readChildren(
 ): Promise<Children> {
   const children: Child[] = [];
   let next: ByteText = from;
-  let pageKeys = separator === "" ? wanted : 16;
+  let pageKeys = separator === "" ? pageKeysMax : 16;
   while (children.length < wanted) {
-    const limit = Math.min(pageKeys, wanted);
+    // No more than `wanted`, or a list that is read again at its length would keep growing.
+    const limit = Math.min(pageKeys, wanted - children.length);
     const query = { key: next, end: range.end, limit, keysOnly: true, signal };
     const { entries, hasMore } = await readRange(gateway, query);
     const before = children.length;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Gateway, RejectedError } from "./gateway.ts";
+import { Gateway, LoginRequiredError, UnreachableError } from "./gateway.ts";
 
 type Handler = (headers: Headers) => Response | Error;
 
@@ -35,35 +35,31 @@ test("a call without a valid token is retried after login; concurrent calls prom
   assert.equal(logins, 1);
 });
 
-test("a cancelled login returns the server's error", async () => {
+test("after a cancelled login, only an action of the user prompts again", async () => {
+  let prompts = 0;
   const gateway = gatewayWith(
     () => rejection(400, 3, "etcdserver: user name is empty"),
-    async () => undefined,
+    async () => void prompts++,
   );
-  await assert.rejects(gateway.call("kv/range", {}), (error) => {
-    assert.ok(error instanceof RejectedError);
-    assert.equal(error.message, "user name is empty");
-    return true;
-  });
+  const automatic = gateway.automatic({ signal: new AbortController().signal });
+  for (let n = 0; n < 3; n++) await assert.rejects(automatic.call("kv/range", {}), LoginRequiredError);
+  assert.equal(prompts, 1);
+  await assert.rejects(gateway.call("kv/put", {}), LoginRequiredError);
+  assert.equal(prompts, 2);
 });
 
-test("a lost connection is reported once, and recovery is detected without another call", async (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
-  let isDown = true;
-  const gateway = gatewayWith(
-    () => (isDown ? new TypeError("no route") : rejection(403, 7, "etcdserver: permission denied")),
-    async () => undefined,
-  );
-  const states: boolean[] = [];
-  const { promise: isBack, resolve } = Promise.withResolvers<void>();
-  gateway.onChange(() => {
-    states.push(gateway.disconnectReason !== undefined);
-    if (gateway.disconnectReason === undefined) resolve();
+test("every call that may have changed something is reported, also if its outcome is unknown", async () => {
+  let writes = 0;
+  const gateway = new Gateway({
+    page: "http://etcd.test/console/",
+    promptForLogin: async () => undefined,
+    onWrite: () => writes++,
+    fetch: async (url) => (String(url).endsWith("/put") ? Promise.reject(new TypeError("reset")) : Response.json({})),
   });
-  await assert.rejects(gateway.call("kv/range", {}));
-  await assert.rejects(gateway.call("kv/range", {}));
-  isDown = false;
-  t.mock.timers.tick(1000);
-  await isBack;
-  assert.deepEqual(states, [true, false]);
+  await gateway.call("kv/range", {});
+  await gateway.automatic({ signal: new AbortController().signal }).call("auth/user/list", {});
+  assert.equal(writes, 0);
+  await gateway.call("kv/txn", {});
+  await assert.rejects(gateway.call("kv/put", {}), UnreachableError);
+  assert.equal(writes, 2);
 });

@@ -1,10 +1,12 @@
-// Client for the server that served the page: JSON calls and websocket watches. Tracks whether the server is reachable.
-// If a call needs a login, prompts for one and retries.
+// Client for the server that served the page: JSON calls and websocket watches. If a call needs a login, it prompts
+// for one and retries.
 import { type ConsoleError, consoleHeader, sessionParameter } from "../../contract.ts";
+import { Login } from "./login.ts";
 
 /** The gRPC status codes that the page distinguishes. */
 export const code = {
   cancelled: 1,
+  deadlineExceeded: 4,
   notFound: 5,
   denied: 7,
   outOfRange: 11,
@@ -29,6 +31,15 @@ export class RejectedError extends Error {
 /** No response arrived, so the outcome of a write is unknown. */
 export class UnreachableError extends Error {}
 
+/** The call needs a login, which the user has declined. */
+export class LoginRequiredError extends Error {}
+
+/** Whether the host or the cluster could not be reached. */
+export function isConnectionFailure(error: unknown): boolean {
+  if (error instanceof UnreachableError) return true;
+  return error instanceof RejectedError && (error.code === code.unavailable || error.code === code.deadlineExceeded);
+}
+
 interface GatewayOptions {
   /** The page's URL; paths are relative to it. */
   readonly page: string;
@@ -38,17 +49,31 @@ interface GatewayOptions {
   readonly token?: string | undefined;
   /** Returns the session of `etcdctl console`, if there is one. */
   readonly findSession?: () => string | undefined;
+  /** Called after each call that may have changed something, also if it has failed. */
+  readonly onWrite?: () => void;
+}
+
+/** Applies to all calls that the page makes by itself, and not as an action of the user. */
+interface Automatic {
+  readonly signal: AbortSignal;
+  /** Resolves when the next request may be sent. */
+  readonly waitForTurn?: () => Promise<void>;
 }
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const retryPauseMs = 1000;
+/** An action may take any time, but a read that hangs would never be repeated. */
+const automaticTimeoutMs = 30_000;
+const readPaths = /\/(kv\/range|lease\/timetolive)$/;
 
-function isLoginMissing(error: RejectedError): boolean {
+export function isLoginMissing(error: RejectedError): boolean {
   if (error.isVisitorUnknown) return false;
-  return error.code === code.unauthenticated || /user name is empty|revision of auth store is old/.test(error.message);
+  return (
+    error.code === code.unauthenticated ||
+    /user name is empty|invalid auth token|revision of auth store is old/.test(error.message)
+  );
 }
 
 async function parseRejection(response: Response): Promise<RejectedError> {
@@ -67,34 +92,25 @@ async function parseRejection(response: Response): Promise<RejectedError> {
 
 export class Gateway {
   readonly #options: GatewayOptions;
-  readonly #listeners = new Set<() => void>();
-  #token: string | undefined;
-  #login: Promise<string | undefined> | undefined;
-  #disconnectReason: string | undefined;
+  #login: Login;
+  #automatic: Automatic | undefined;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
-    this.#token = options.token;
+    this.#login = new Login(options.token, options.promptForLogin);
   }
 
-  get token(): string | undefined {
-    return this.#token;
+  /** A gateway with the same login, for reads that the page makes by itself. */
+  automatic(automatic: Automatic): Gateway {
+    const gateway = new Gateway(this.#options);
+    gateway.#login = this.#login;
+    gateway.#automatic = automatic;
+    return gateway;
   }
 
-  /** Why the server is unreachable; undefined while it is reachable. */
-  get disconnectReason(): string | undefined {
-    return this.#disconnectReason;
-  }
-
-  /** Calls back whenever the token or the connection changes. */
-  onChange(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
-  setToken(token: string | undefined): void {
-    this.#token = token;
-    this.#notify();
+  /** Aborts when the results of an automatic gateway are no longer wanted. */
+  get signal(): AbortSignal | undefined {
+    return this.#automatic?.signal;
   }
 
   /** Calls the etcd API. @param path below /v3/, such as "kv/range" */
@@ -105,10 +121,15 @@ export class Gateway {
   /** Returns the user's auth token. @throws {RejectedError} if the name or the password is wrong */
   async authenticate(name: string, password: string): Promise<string> {
     // A stale token would make the login fail.
-    this.#token = undefined;
+    this.#login.token = undefined;
     const request = { name, password };
     const response = await this.#sendOnce<{ token: string }>("../v3/auth/authenticate", request, {});
     return response.token;
+  }
+
+  /** Opens the login dialog. @returns whether the user has logged in */
+  logIn(): Promise<boolean> {
+    return this.#login.renew({ isAutomatic: this.#automatic !== undefined });
   }
 
   /** A request to the page's host. @param path below api/ */
@@ -116,85 +137,50 @@ export class Gateway {
     return this.#send(`api/${path}`, request, options);
   }
 
-  socket(path: string): WebSocket {
+  async socket(path: string): Promise<WebSocket> {
+    await this.#automatic?.waitForTurn?.();
     const url = new URL(`../v3/${path}`, this.#options.page);
     url.protocol = url.protocol.replace("http", "ws");
     const session = this.#options.findSession?.();
     if (session !== undefined) url.searchParams.set(sessionParameter, session);
-    return new WebSocket(url, this.#token === undefined ? [] : ["Bearer", this.#token]);
+    const { token } = this.#login;
+    return new WebSocket(url, token === undefined ? [] : ["Bearer", token]);
   }
 
-  async #send<Result>(path: string, request: object | undefined, options: CallOptions) {
-    const token = this.#token;
+  async #send<Result>(path: string, request: object | undefined, options: CallOptions): Promise<Result> {
+    await this.#automatic?.waitForTurn?.();
+    const { token } = this.#login;
     try {
       return await this.#sendOnce<Result>(path, request, options);
     } catch (error) {
       if (!(error instanceof RejectedError) || !isLoginMissing(error)) throw error;
       // Another call may have logged in since.
-      if (this.#token === token && !(await this.#logIn())) throw error;
+      const isRenewed = this.#login.token !== undefined && this.#login.token !== token;
+      if (!isRenewed && !(await this.logIn())) throw new LoginRequiredError(error.message);
       return await this.#sendOnce<Result>(path, request, options);
+    } finally {
+      if (this.#automatic === undefined && !readPaths.test(path)) this.#options.onWrite?.();
     }
   }
 
-  async #logIn(): Promise<boolean> {
-    this.#login ??= this.#options.promptForLogin().finally(() => {
-      this.#login = undefined;
-    });
-    const token = await this.#login;
-    if (token !== undefined && token !== this.#token) this.setToken(token);
-    return token !== undefined;
-  }
-
-  async #sendOnce<Result>(path: string, request: object | undefined, { signal }: CallOptions): Promise<Result> {
+  async #sendOnce<Result>(path: string, request: object | undefined, options: CallOptions): Promise<Result> {
     const headers: Record<string, string> = { [consoleHeader]: this.#options.findSession?.() ?? "page" };
-    if (this.#token !== undefined) headers.Authorization = this.#token;
+    if (this.#login.token !== undefined) headers.Authorization = this.#login.token;
     if (request !== undefined) headers["Content-Type"] = "application/json";
+    const aborts = [options.signal, this.signal].filter((signal) => signal !== undefined);
+    const timeouts = this.#automatic === undefined ? [] : [AbortSignal.timeout(automaticTimeoutMs)];
     try {
       const response = await this.#options.fetch(new URL(path, this.#options.page), {
         method: request === undefined ? "GET" : "POST",
         headers,
         ...(request === undefined ? {} : { body: JSON.stringify(request) }),
-        ...(signal === undefined ? {} : { signal }),
+        signal: AbortSignal.any([...aborts, ...timeouts]),
       });
       if (!response.ok) throw await parseRejection(response);
-      const result = (await response.json()) as Result;
-      this.#noteResponse();
-      return result;
+      return (await response.json()) as Result;
     } catch (error) {
-      throw signal?.aborted ? error : this.#noteFailure(error);
+      const isExpected = error instanceof RejectedError || aborts.some(({ aborted }) => aborted);
+      throw isExpected ? error : new UnreachableError(String(error));
     }
-  }
-
-  /** Returns what the caller should throw. */
-  #noteFailure(error: unknown): unknown {
-    if (error instanceof RejectedError && error.code !== code.unavailable) {
-      this.#noteResponse();
-      return error;
-    }
-    const isNew = this.#disconnectReason === undefined;
-    this.#disconnectReason = error instanceof RejectedError ? error.message : "";
-    if (isNew) {
-      this.#notify();
-      setTimeout(() => this.#tryAgain(), retryPauseMs);
-    }
-    return error instanceof RejectedError ? error : new UnreachableError(String(error));
-  }
-
-  #noteResponse(): void {
-    if (this.#disconnectReason === undefined) return;
-    this.#disconnectReason = undefined;
-    this.#notify();
-  }
-
-  /** Any response except "unavailable", even "permission denied", shows that the cluster is back. */
-  #tryAgain(): void {
-    if (this.#disconnectReason === undefined) return;
-    this.#sendOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(() => {
-      if (this.#disconnectReason !== undefined) setTimeout(() => this.#tryAgain(), retryPauseMs);
-    });
-  }
-
-  #notify(): void {
-    for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -58,10 +58,7 @@ function toVersion({ kind, entry }: KeyEvent): Version {
 }
 
 /** All retained versions and deletions, newest first. */
-export function findEarlierVersions(
-  gateway: Gateway,
-  { key, before, signal }: HistoryQuery & { readonly signal: AbortSignal },
-): Promise<readonly Version[]> {
+export function findEarlierVersions(gateway: Gateway, { key, before }: HistoryQuery): Promise<readonly Version[]> {
   const found: Version[] = [];
   const add = (event: KeyEvent) => {
     if (event.entry.modRevision >= before) return false;
@@ -69,7 +66,7 @@ export function findEarlierVersions(
     if (found.length > foundVersionsMax) found.shift();
     return true;
   };
-  return replay(gateway, { key, add, signal }).then(() => found.reverse());
+  return replay(gateway, { key, add }).then(() => found.reverse());
 }
 
 interface Deletion {
@@ -80,10 +77,7 @@ interface Deletion {
 }
 
 /** The deletions in a range, grouped by revision, newest first. */
-export async function findDeletions(
-  gateway: Gateway,
-  { signal, ...range }: KeyRange & { readonly signal: AbortSignal },
-): Promise<readonly Deletion[]> {
+export async function findDeletions(gateway: Gateway, range: KeyRange): Promise<readonly Deletion[]> {
   const found: Deletion[] = [];
   const add = ({ entry: { key, modRevision: revision } }: KeyEvent) => {
     const last = found.at(-1);
@@ -95,7 +89,7 @@ export async function findDeletions(
     }
     return true;
   };
-  await replay(gateway, { ...range, isForDeletions: true, add, signal });
+  await replay(gateway, { ...range, isForDeletions: true, add });
   return found.reverse();
 }
 
@@ -103,7 +97,6 @@ interface Replay extends KeyRange {
   readonly isForDeletions?: boolean;
   /** Returns false to stop the replay. */
   readonly add: (event: KeyEvent) => boolean;
-  readonly signal: AbortSignal;
 }
 
 /**
@@ -113,7 +106,7 @@ interface Replay extends KeyRange {
 const quietResponsesWanted = 3;
 
 /** Replays all changes since the last compaction. */
-function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<void> {
+function replay(gateway: Gateway, { add, ...options }: Replay): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let quietResponses = 0;
   const finish = () => {
@@ -132,9 +125,9 @@ function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<
     },
     onRejected: reject,
   });
-  signal.addEventListener("abort", () => {
+  gateway.signal?.addEventListener("abort", () => {
     close();
-    reject(signal.reason);
+    reject(gateway.signal?.reason);
   });
   return promise;
 }

@@ -1,6 +1,6 @@
-// Search for a text in all keys of a range, and in their values if wanted. It reads everything, page by page, and can
+// Search for some bytes in all keys of a range, and in their values if wanted. It reads everything, page by page, and can
 // be stopped.
-import { type ByteText, fromText } from "./bytes.ts";
+import type { ByteText } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
 import { type KeyRange, readPages, readRange } from "./kv.ts";
 
@@ -12,7 +12,7 @@ interface SearchStep {
 
 interface SearchQuery {
   readonly range: KeyRange;
-  readonly text: string;
+  readonly bytes: ByteText;
   readonly inValues: boolean;
   readonly signal: AbortSignal;
 }
@@ -24,10 +24,10 @@ function lowerAscii(bytes: string): string {
 
 export async function* search(
   gateway: Gateway,
-  { range, text, inValues, signal }: SearchQuery,
+  { range, bytes, inValues, signal }: SearchQuery,
 ): AsyncGenerator<SearchStep, void> {
-  const wanted = lowerAscii(fromText(text));
-  const has = (bytes: ByteText) => lowerAscii(bytes).includes(wanted);
+  const wanted = lowerAscii(bytes);
+  const has = (searched: ByteText) => lowerAscii(searched).includes(wanted);
   const { count: totalKeys } = await readRange(gateway, { ...range, countOnly: true, signal });
   let searchedKeys = 0;
   for await (const { entries } of readPages(gateway, { ...range, keysOnly: !inValues, signal })) {

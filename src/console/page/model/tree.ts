@@ -20,7 +20,7 @@ interface Level {
   readonly node: PrefixNode;
   children: readonly Child[];
   next: ByteText | undefined;
-  reading: AbortController | undefined;
+  reading: Promise<void> | undefined;
   error?: unknown;
 }
 
@@ -29,10 +29,13 @@ export interface TreeRoots {
   readonly top: PrefixNode | undefined;
   /** The top-level rows if there is no `top`, such as the ranges that a restricted user may read. */
   readonly places: readonly Child[];
+  /** The places are open from the start. */
+  readonly isExpanded?: boolean;
 }
 
 const childrenPerStep = 100;
-const refreshedMax = 1000;
+/** To reveal a key, each prefix on its path is extended at most this often. */
+const revealStepsMax = 20;
 
 export function rowId(row: Row): string {
   if (row.kind !== "child") return `${row.kind}:${nodeId(row.node)}`;
@@ -44,6 +47,10 @@ function nodeId({ range }: PrefixNode): string {
   return `${range.key}\0\0${range.end}`;
 }
 
+function findFirstKey(child: Child): ByteText {
+  return child.kind === "key" ? child.key : child.range.key;
+}
+
 export class KeyTree {
   readonly roots: TreeRoots;
   readonly #gateway: Gateway;
@@ -51,6 +58,7 @@ export class KeyTree {
   readonly #onChange: () => void;
   readonly #levels = new Map<string, Level>();
   readonly #open = new Set<string>();
+  readonly #closed = new AbortController();
   #rows: readonly Row[] | undefined;
 
   constructor(gateway: Gateway, options: { roots: TreeRoots; separator: ByteText; onChange: () => void }) {
@@ -58,6 +66,11 @@ export class KeyTree {
     this.roots = options.roots;
     this.#separator = options.separator;
     this.#onChange = options.onChange;
+    if (this.roots.isExpanded) for (const place of this.#prefixPlaces) this.#open.add(nodeId(place));
+  }
+
+  get #prefixPlaces(): PrefixNode[] {
+    return this.roots.places.filter((place) => place.kind === "prefix");
   }
 
   get rows(): readonly Row[] {
@@ -98,60 +111,65 @@ export class KeyTree {
     this.#changed();
   }
 
-  /** Expands the prefixes that lead to a key. */
-  reveal(key: ByteText): void {
-    for (let prefix = this.roots.top?.prefix; prefix !== undefined;) {
-      prefix = childPrefix(key, { prefix, separator: this.#separator });
-      if (prefix !== undefined && prefix !== key) this.#open.add(nodeId(createPrefixNode(prefix)));
+  /** Expands the prefixes that lead to a key, and loads their children up to it. */
+  async reveal(key: ByteText): Promise<void> {
+    const holds = ({ range }: PrefixNode) => range.key <= key && (range.end === "\0" || key < range.end!);
+    for (let node = this.roots.top ?? this.#prefixPlaces.find(holds); node !== undefined && node.prefix !== key;) {
+      this.setOpen(node, true);
+      for (let steps = 0; steps < revealStepsMax; steps++) {
+        const level = this.#levels.get(nodeId(node));
+        if (level !== undefined && (level.next === undefined || level.next > key || level.error !== undefined)) break;
+        await this.extend(node);
+      }
+      const prefix = childPrefix(key, { prefix: node.prefix, separator: this.#separator });
+      node = prefix === undefined ? undefined : createPrefixNode(prefix);
     }
-    this.#changed();
   }
 
-  /** Reads the next children of a prefix, unless a read is in progress. */
+  /** Reads the next children of a prefix, or waits for the read that is in progress. */
   async extend(node: PrefixNode): Promise<void> {
     const id = nodeId(node);
-    const known = this.#levels.get(id);
-    if (known?.reading !== undefined || (known !== undefined && known.next === undefined)) return;
-    const level = known ?? { node, children: [], next: node.range.key, reading: undefined };
+    const level = this.#levels.get(id) ?? { node, children: [], next: node.range.key, reading: undefined };
     this.#levels.set(id, level);
-    await this.#read(level, { from: level.next!, known: level.children, wanted: childrenPerStep });
+    if (level.next !== undefined) level.reading ??= this.#readMore(level, level.next);
+    await level.reading;
   }
 
-  /** Reloads the loaded children, up to `refreshedMax` per prefix. The old rows stay until the response arrives. */
-  async refresh(): Promise<void> {
-    for (const [id, level] of [...this.#levels]) {
-      level.reading?.abort();
-      level.reading = undefined;
-      const isShown = level.node === this.roots.top || this.#open.has(id);
-      if (!isShown) {
-        this.#levels.delete(id);
-        continue;
-      }
-      const wanted = Math.min(Math.max(level.children.length, childrenPerStep), refreshedMax);
-      await this.#read(level, { from: level.node.range.key, known: [], wanted });
-    }
-  }
-
-  async #read(
-    level: Level,
-    { from, known, wanted }: { from: ByteText; known: readonly Child[]; wanted: number },
-  ): Promise<void> {
-    const reading = new AbortController();
-    const { signal } = reading;
-    level.reading = reading;
+  async #readMore(level: Level, from: ByteText): Promise<void> {
+    const known = level.children;
     try {
-      const query = { separator: this.#separator, from, wanted, signal };
+      const query = { separator: this.#separator, from, wanted: childrenPerStep, signal: this.#closed.signal };
       const { children, next } = await readChildren(this.#gateway, level.node, query);
-      if (signal.aborted) return;
-      level.children = [...known, ...children];
-      level.next = next;
-      delete level.error;
+      // Otherwise a refresh has replaced the children, and these may not follow them.
+      if (level.children === known) Object.assign(level, { children: [...known, ...children], next });
     } catch (error) {
-      if (signal.aborted) return;
       level.error = error;
     }
     level.reading = undefined;
     this.#changed();
+  }
+
+  /** Reads the loaded children of all open prefixes again, and forgets the others. The old rows stay meanwhile. */
+  async refresh(gateway: Gateway): Promise<void> {
+    const shown = new Set(this.rows.flatMap((row) => (row.kind === "child" && row.isOpen ? [rowId(row)] : [])));
+    for (const [id, level] of [...this.#levels]) {
+      const { node, children: known } = level;
+      if (node !== this.roots.top && !shown.has(`prefix:${id}`)) {
+        this.#levels.delete(id);
+        continue;
+      }
+      // A complete list stays complete if it has grown a little.
+      const wanted = known.length + (level.next === undefined || known.length === 0 ? childrenPerStep : 0);
+      const query = { separator: this.#separator, from: node.range.key, wanted };
+      const { children, next } = await readChildren(gateway, node, query);
+      // Children that were loaded meanwhile are newer, and stay until the next refresh.
+      const isExtended = next !== undefined && level.children.length > children.length;
+      const later = isExtended ? level.children.filter((child) => findFirstKey(child) >= next) : [];
+      level.children = [...children, ...later];
+      if (later.length === 0) level.next = next;
+      delete level.error;
+      this.#changed();
+    }
   }
 
   retry(node: PrefixNode): void {
@@ -161,6 +179,6 @@ export class KeyTree {
   }
 
   close(): void {
-    for (const { reading } of this.#levels.values()) reading?.abort();
+    this.#closed.abort();
   }
 }

@@ -1,6 +1,7 @@
 // Watches. A watch resumes after a reconnect without gaps or duplicates.
-import { type Gateway, RejectedError } from "./gateway.ts";
+import { type Gateway, isConnectionFailure, isLoginMissing, RejectedError } from "./gateway.ts";
 import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readRange, toEntry, toJsonRange } from "./kv.ts";
+import { backOff } from "./live-data.ts";
 
 export interface KeyEvent {
   readonly kind: "put" | "delete";
@@ -21,8 +22,10 @@ interface WatchOptions extends KeyRange {
   readonly onProgress?: () => void;
   /** History before this revision is compacted. The watch resumes there. */
   readonly onCompacted?: (revision: bigint) => void;
+  /** The connection is lost. `onStart` is called again when the watch has resumed. */
+  readonly onInterrupted?: () => void;
   /** The server rejected the watch, which is now closed. */
-  readonly onRejected?: (error: RejectedError) => void;
+  readonly onRejected?: (error: unknown) => void;
 }
 
 interface JsonWatchResponse {
@@ -53,6 +56,7 @@ class RunningWatch {
   #socket: WebSocket | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
+  #failures = 0;
 
   constructor(gateway: Gateway, options: WatchOptions) {
     this.#gateway = gateway;
@@ -68,8 +72,18 @@ class RunningWatch {
   }
 
   #open(): void {
-    const socket = this.#gateway.socket("watch");
+    const old = this.#socket;
+    this.#socket = undefined;
+    old?.close();
+    this.#gateway.socket("watch").then(
+      (socket) => this.#use(socket),
+      (error: unknown) => this.#reject(error),
+    );
+  }
+
+  #use(socket: WebSocket): void {
     this.#socket = socket;
+    if (this.#isClosed) socket.close();
     socket.onopen = () => {
       const start = this.#next === undefined ? {} : { start_revision: String(this.#next) };
       const wanted = this.#options.isForDeletions ? { filters: ["NOPUT"] } : { prev_kv: true };
@@ -78,7 +92,9 @@ class RunningWatch {
     };
     socket.onmessage = ({ data }) => this.#onMessage(JSON.parse(String(data)) as JsonWatchResponse);
     socket.onclose = () => {
-      if (socket === this.#socket) this.#reconnect();
+      if (socket !== this.#socket || this.#isClosed) return;
+      this.#options.onInterrupted?.();
+      this.#reconnect();
     };
   }
 
@@ -89,15 +105,11 @@ class RunningWatch {
   #reconnect(): void {
     clearTimeout(this.#timer);
     if (this.#isClosed) return;
+    const pauseMs = backOff(retryPauseMs, ++this.#failures);
     readRange(this.#gateway, { ...this.#options, limit: 1, keysOnly: true }).then(
-      () => this.#later(retryPauseMs, () => this.#open()),
-      (error: unknown) => {
-        if (error instanceof RejectedError && this.#gateway.disconnectReason === undefined) {
-          this.#reject(error);
-        } else {
-          this.#later(retryPauseMs, () => this.#reconnect());
-        }
-      },
+      () => this.#later(pauseMs, () => this.#open()),
+      (error: unknown) =>
+        isConnectionFailure(error) ? this.#later(pauseMs, () => this.#reconnect()) : this.#reject(error),
     );
   }
 
@@ -106,7 +118,8 @@ class RunningWatch {
     if (!this.#isClosed) this.#timer = setTimeout(action, pauseMs);
   }
 
-  #reject(error: RejectedError): void {
+  #reject(error: unknown): void {
+    if (this.#isClosed) return;
     this.close();
     this.#options.onRejected?.(error);
   }
@@ -125,6 +138,7 @@ class RunningWatch {
     const revision = BigInt(result.header?.revision ?? 0);
     if (result.created) {
       this.#next ??= revision + 1n;
+      this.#failures = 0;
       this.#options.onStart?.(this.#next);
       if (this.#options.onProgress !== undefined) this.#requestProgress();
       return;
@@ -142,14 +156,14 @@ class RunningWatch {
     const compacted = BigInt(result.compact_revision ?? 0);
     if (compacted === 0n) {
       const message = result.cancel_reason ?? "";
-      this.#reject(new RejectedError({ code: /permission/.test(message) ? 7 : 2, message }));
+      const error = new RejectedError({ code: /permission/.test(message) ? 7 : 2, message });
+      if (isLoginMissing(error)) this.#socket?.close();
+      else this.#reject(error);
       return;
     }
     this.#next = compacted;
     this.#options.onCompacted?.(compacted);
-    const old = this.#socket;
     this.#open();
-    old?.close();
   }
 
   #requestProgress(): void {

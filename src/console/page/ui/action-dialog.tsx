@@ -19,8 +19,6 @@ export interface Action {
 
 interface ActionDialogProps {
   readonly action: Action;
-  /** Also called after a failure, as the change may be partly applied. */
-  readonly onDone: () => void;
   readonly onClose: () => void;
   /** False while a field is empty or invalid. */
   readonly isReady?: boolean;
@@ -28,7 +26,7 @@ interface ActionDialogProps {
   readonly children?: ComponentChildren;
 }
 
-export function ActionDialog({ action, onDone, onClose, ...rest }: ActionDialogProps) {
+export function ActionDialog({ action, onClose, ...rest }: ActionDialogProps) {
   const { isReady = true, children } = rest;
   const { gateway, t, notify } = useApp();
   const [error, setError] = useState<unknown>();
@@ -46,7 +44,6 @@ export function ActionDialog({ action, onDone, onClose, ...rest }: ActionDialogP
       setError(error);
     } finally {
       setRunning(false);
-      onDone();
     }
   };
   return (

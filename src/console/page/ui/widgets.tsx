@@ -1,7 +1,7 @@
 // Small components shared by all views.
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { code, RejectedError, UnreachableError } from "../model/gateway.ts";
+import { code, isConnectionFailure, LoginRequiredError, RejectedError, UnreachableError } from "../model/gateway.ts";
 import { type App, useApp } from "./app.ts";
 
 interface ButtonProps {
@@ -31,7 +31,10 @@ export function Button({ children, onClick, kind = "plain", type = "button", ...
   );
 }
 
-export function describeError({ t }: App, error: unknown): string {
+/** @param options.isRead the request has changed nothing, so its outcome does not matter */
+export function describeError({ t }: App, error: unknown, { isRead = false } = {}): string {
+  if (isRead && isConnectionFailure(error)) return t.errorNoResponse;
+  if (error instanceof LoginRequiredError) return t.errorLoginRequired;
   if (error instanceof UnreachableError) return t.errorUnreachable;
   if (!(error instanceof RejectedError)) return String((error as Error)?.message ?? error);
   if (error.isVisitorUnknown) return t.errorVisitor;
@@ -42,15 +45,19 @@ export function describeError({ t }: App, error: unknown): string {
 interface FailureProps {
   readonly error: unknown;
   readonly onRetry?: () => void;
+  /** See `describeError`. */
+  readonly isRead?: boolean;
 }
 
-export function Failure({ error, onRetry }: FailureProps) {
+export function Failure({ error, onRetry, isRead = false }: FailureProps) {
   const app = useApp();
   if (error === undefined) return null;
   return (
     <div class="note bad" role="alert">
-      <span>{describeError(app, error)}</span>
-      {onRetry !== undefined && <Button onClick={onRetry}>{app.t.tryAgain}</Button>}
+      <span>{describeError(app, error, { isRead })}</span>
+      {onRetry !== undefined && !(error instanceof LoginRequiredError) && (
+        <Button onClick={onRetry}>{app.t.tryAgain}</Button>
+      )}
     </div>
   );
 }

@@ -11,14 +11,18 @@ import {
   type ConsoleFindings,
   type ConsoleHealth,
   type ConsoleHost,
+  type ConsoleLeases,
+  type ConsoleLeasesRequest,
   type ConsoleMembers,
   type ConsoleProxies,
   type ConsoleWriters,
   type ConsoleWritersRequest,
+  callGateway,
   fetchCounters,
   findBackupDirectory,
   findWriters,
   listBackups,
+  listLeases,
   queryProxies,
   runDoctor,
   toConsoleCertificate,
@@ -33,12 +37,11 @@ import type { HttpHandler } from "../../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
 import { tlsAsClient } from "../../process/index.ts";
-import { callGateway } from "./gateway-calls.ts";
 
-const memberList = { path: "cluster/member/list", response: services["etcdserverpb.Cluster"].MemberList.response };
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { Status } = services["etcdserverpb.Maintenance"];
 /** Only the role root may see all users. */
-const userList = { path: "auth/user/list", response: services["etcdserverpb.Auth"].UserList.response };
-const status = { path: "maintenance/status", response: services["etcdserverpb.Maintenance"].Status.response };
+const { UserList } = services["etcdserverpb.Auth"];
 
 export interface MemberConsoleDeps {
   readonly member: Member;
@@ -85,8 +88,8 @@ export class MemberConsoleApi implements ConsoleApi {
 
   async members(visitor: Visitor): Promise<ConsoleMembers> {
     const { member, gateway, settings } = this.#deps;
-    const { members } = await callGateway(gateway, memberList, visitor);
-    const own = await callGateway(gateway, status, visitor);
+    const { members } = await callGateway(gateway, { method: MemberList, visitor });
+    const own = await callGateway(gateway, { method: Status, visitor });
     const tls = tlsAsClient(settings);
     const queried = await Promise.all(
       members.map(async (each) => {
@@ -100,9 +103,14 @@ export class MemberConsoleApi implements ConsoleApi {
     return toConsoleMembers(queried);
   }
 
+  leases(visitor: Visitor, request: ConsoleLeasesRequest): Promise<ConsoleLeases> {
+    return listLeases(this.#deps.gateway, { visitor, request });
+  }
+
   async health(): Promise<ConsoleHealth> {
     const { alarms, clusterId, id, raft, status } = this.#deps.member;
-    const serves = raft.leader !== 0n && alarms.active().length === 0 && status.diskFault === undefined;
+    if (raft.leader === 0n) return { clusterId: clusterId.toString(16), state: "unavailable" };
+    const serves = alarms.active().length === 0 && status.diskFault === undefined;
     const isComplete = status.peers.every((peer) => peer.id === id || peer.isReachable);
     return { clusterId: clusterId.toString(16), state: !serves ? "unhealthy" : isComplete ? "healthy" : "degraded" };
   }
@@ -117,7 +125,7 @@ export class MemberConsoleApi implements ConsoleApi {
   /** Runs with the visitor's permissions. */
   async doctor(visitor: Visitor): Promise<ConsoleFindings> {
     const { gateway, settings } = this.#deps;
-    const { members } = await callGateway(gateway, memberList, visitor);
+    const { members } = await callGateway(gateway, { method: MemberList, visitor });
     const isRoot = await this.#requireRoot(visitor).then(
       () => true,
       () => false,
@@ -166,7 +174,7 @@ export class MemberConsoleApi implements ConsoleApi {
       const shown = { token: visitor.token, commonName: () => undefined };
       users.check(users.identify(shown), { to: "administer" });
     }
-    await callGateway(gateway, userList, visitor);
+    await callGateway(gateway, { method: UserList, visitor });
   }
 
   async member(id: bigint): Promise<HttpHandler> {
@@ -177,7 +185,7 @@ export class MemberConsoleApi implements ConsoleApi {
   /** Requires permission to list members, which every authenticated user has. */
   async certificates(visitor: Visitor): Promise<ConsoleCertificates> {
     const { gateway, settings } = this.#deps;
-    await callGateway(gateway, memberList, visitor);
+    await callGateway(gateway, { method: MemberList, visitor });
     const { certFile, peerCertFile, trustedCaFile, peerTrustedCaFile } = settings;
     const wanted = new Map<string, ConsoleCertificate["kind"]>([
       ...[trustedCaFile, peerTrustedCaFile].map((file) => [file, "authority"] as const),
@@ -207,8 +215,6 @@ export class MemberConsoleApi implements ConsoleApi {
     return toConsoleCertificate({ holder, kind, hosts: [...dns, ...ip], end }, clock.wallMs());
   }
 }
-
-const { Status } = services["etcdserverpb.Maintenance"];
 
 /** Status timeout. A member that exceeds it is shown without its state. */
 const requestTimeoutMs = 3_000;

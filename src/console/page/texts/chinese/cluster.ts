@@ -66,7 +66,7 @@ export const cluster: typeof english = {
   severities: { fine: "正常", note: "提示", warning: "警告", problem: "问题" },
   certificates: "证书",
   clusterId: "集群 ID",
-  healthStates: { healthy: "健康", degraded: "部分故障", unhealthy: "不健康" },
+  healthStates: { healthy: "健康", degraded: "部分故障", unhealthy: "不健康", unavailable: "不可用" },
   noLogin: "未登录",
   release: (version) => `发行版 ${version}`,
   proxies: "代理",

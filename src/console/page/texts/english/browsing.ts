@@ -27,6 +27,8 @@ export const browsing = {
   containing: (text: string) => `Keys containing “${text}”`,
   alsoInValues: "Include values",
   searchAll: "Search all keys",
+  searchedAt: (time: string) => `Searched at ${time}.`,
+  readableOnly: "Only the keys that you may read are searched.",
   searching: "Searching …",
   searchProgress: (done: string, total: string) => `${done} of ${total} keys`,
   foundKeys: (count: number, end: "whole" | "stopped" | "full") =>
@@ -47,6 +49,9 @@ export const browsing = {
   resume: "Resume",
   pausedHint: "Paused. Changes made in the meantime are shown when you resume.",
   watchingHint: (prefix: string) => `Watching: ${prefix}`,
+  connectingHint: "Not connected. Changes made in the meantime are shown once the connection is back.",
+  changesCompacted: (revision: string) =>
+    `Changes before revision ${revision} may be missing: they were compacted before this page received them.`,
   noChangesYet: "No changes yet. They appear here as they happen.",
   time: "Time",
   revision: "Revision",
@@ -66,12 +71,11 @@ export const browsing = {
   timeLeft: "Time left",
   timeGranted: "Granted TTL",
   andMore: (count: string) => `and ${count} more`,
-  leasesShown: (shown: string, total: string) => `${shown} of ${total} leases.`,
+  rowsShown: (shown: string, total: string) => `${shown} of ${total} are shown.`,
   showMore: "Show more",
   revokeDots: "Revoke …",
   revokeTitle: "Revoke lease",
   revoke: "Revoke",
-  revoked: "The lease was revoked.",
   revokeHint: (count: number, shown: string) =>
-    count === 0 ? "No keys are attached to this lease." : `${keys(count, shown)} will be deleted with it:`,
+    count === 0 ? "No keys are attached to this lease." : `${keys(count, shown)} will be deleted with it.`,
 };

@@ -69,7 +69,7 @@ export const cluster = {
   severities: { fine: "OK", note: "Note", warning: "Warning", problem: "Problem" },
   certificates: "Certificates",
   clusterId: "Cluster ID",
-  healthStates: { healthy: "healthy", degraded: "degraded", unhealthy: "unhealthy" },
+  healthStates: { healthy: "healthy", degraded: "degraded", unhealthy: "unhealthy", unavailable: "unavailable" },
   noLogin: "not logged in",
   release: (version: string) => `appliance ${version}`,
   proxies: "Proxies",

@@ -1,3 +1,5 @@
+import { keys } from "./counts.ts";
+
 export const shell = {
   // App shell
   views: {
@@ -11,6 +13,10 @@ export const shell = {
   themes: { auto: "System theme", light: "Light", dark: "Dark" },
   colours: "Theme",
   connectionLost: "Connection lost. Reconnecting automatically; your unsaved edits are kept.",
+  clusterUnavailable: "The cluster does not respond, or has no leader. What you see may be out of date.",
+  outOfDate: (time: string) => `Out of date: this is the state of ${time}.`,
+  errorNoResponse: "No response from the cluster. The page keeps trying.",
+  errorLoginRequired: "This requires a login.",
   loading: "Loading …",
   refresh: "Refresh",
   tryAgain: "Try again",
@@ -33,6 +39,8 @@ export const shell = {
   // Login
   logIn: "Log in",
   logOut: "Log out",
+  logOutDiscards: (count: number, shown: string) => `Logging out discards your unsaved edits of ${keys(count, shown)}.`,
+  discardAndLogOut: "Discard and log out",
   logInHint: "This cluster requires authentication. Log in with your etcd user name and password.",
   userName: "Name",
   password: "Password",
