@@ -14,11 +14,11 @@ export { PageFiles, pageHeaders } from "./backend/page-files.ts";
 export {
   backupVariableName,
   findBackupDirectory,
-  findWriters,
   listBackups,
   runDoctor,
 } from "./backend/reports.ts";
 export { checkRequestOrigin } from "./backend/same-site.ts";
 export { toConsoleCertificate, toConsoleMembers } from "./backend/shown-facts.ts";
+export { findWriters } from "./backend/writers.ts";
 export type * from "./contract.ts";
 export { consoleHeader, sessionParameter } from "./contract.ts";

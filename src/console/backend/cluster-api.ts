@@ -26,8 +26,9 @@ import type {
 import { fetchCounters } from "./activity.ts";
 import type { ConsoleApi, Visitor } from "./console-handler.ts";
 import { listLeases } from "./leases.ts";
-import { findWriters, listBackups } from "./reports.ts";
+import { listBackups } from "./reports.ts";
 import { type CertificateFacts, type QueriedMember, toConsoleCertificate, toConsoleMembers } from "./shown-facts.ts";
+import { findWriters } from "./writers.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 const { UserList } = services["etcdserverpb.Auth"];
