@@ -200,6 +200,5 @@ test("the displayed commands have the described effect", async () => {
     assert.equal(exit, 0, `${command}: ${stderr}`);
   }
   await page.keyboard.press("Escape");
-  await shared.button("Refresh").click();
   for (const [, , shown] of granted) await rowOf("team").getByText(shown).waitFor();
 });

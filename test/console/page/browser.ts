@@ -32,16 +32,18 @@ interface BrowserOptions {
   readonly locale?: string;
   /** The address of all names that end in `.test`. */
   readonly testHost?: string;
+  readonly trustsAnyCertificate?: boolean;
 }
 
 export async function startBrowser(options: BrowserOptions = {}): Promise<TestBrowser> {
-  const { width = 1280, height = 800, locale = "en-US", testHost } = options;
+  const { width = 1280, height = 800, locale = "en-US", testHost, trustsAnyCertificate = false } = options;
   const profile = await mkdtemp(join(tmpdir(), "console-browser-"));
   const context = await chromium.launchPersistentContext(profile, {
     executablePath: program,
     args: testHost === undefined ? quiet : [...quiet, `--host-resolver-rules=MAP *.test ${testHost}`],
     viewport: { width, height },
     locale,
+    ignoreHTTPSErrors: trustsAnyCertificate,
   });
   return {
     context,
