@@ -51,8 +51,12 @@ test("the TTLs of renewed leases rise again, and a lock passes to its next holde
   await candidates.nth(2).waitFor();
   const [holder, next] = await candidates.allTextContents();
   const timeLeft = page.getByRole("row", { name: holder! }).getByRole("cell").nth(1);
-  await timeLeft.getByText(/^(\d|1[0-2]) sec$/).waitFor();
-  await timeLeft.getByText(/^1[3-5] sec$/).waitFor();
+  for (let lastSeconds = Number.POSITIVE_INFINITY; ;) {
+    const shown = (await timeLeft.textContent())!;
+    if (Number.parseInt(shown, 10) > lastSeconds) break;
+    lastSeconds = Number.parseInt(shown, 10);
+    await timeLeft.filter({ hasNotText: shown }).waitFor();
+  }
   await callApi(member.endpoint, "lease/revoke", { ID: String(BigInt(`0x${holder}`)) });
   await candidates.first().getByText(next!).waitFor();
 });

@@ -19,6 +19,8 @@ export function LeasesView() {
   const [revoked, setRevoked] = useState<ConsoleLease>();
   const live = useLive<ConsoleLeases>((gateway) => gateway.callHost("leases", { limit }), {
     everyMs: 2_000,
+    // The host makes a call for each lease.
+    restFactor: 10,
     inputs: [limit],
   });
   const { value } = live;

@@ -136,10 +136,10 @@ test("a slow query rests longer, and a result whose successor hangs is marked", 
   const { world, sentMs, follow, pass } = setUp(t);
   world.latencyMs = 1_000;
   const seen = follow(1_000);
-  await pass(4_000);
+  await pass(3_000);
   world.latencyMs = 25_000;
   await pass(10_000);
-  assert.deepEqual([sentMs, seen.state?.staleSince], [[0, 5_000], undefined]);
+  assert.deepEqual([sentMs, seen.state?.staleSince], [[0, 4_000], undefined]);
   await pass(2_000);
   assert.deepEqual(seen.state?.staleSince, new Date(0));
 });

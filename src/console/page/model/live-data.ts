@@ -8,6 +8,8 @@ export interface LiveQuery<T> {
   readonly load: (gateway: Gateway, previous: T | undefined) => Promise<T>;
   /** "once" is for a result that must not change, such as the preview that a user confirms. */
   readonly everyMs: number | "once";
+  /** The query rests at least this many times as long as it has taken, which limits its load on the cluster. */
+  readonly restFactor?: number;
 }
 
 export interface LiveState<T> {
@@ -28,8 +30,7 @@ export interface Subscription {
 export const backgroundGapMs = 600;
 /** The writes of a bulk action cause a refresh at most this often. */
 const actionGapMs = 250;
-/** A query rests at least this many times as long as it has taken, which limits its load on the cluster. */
-const restFactor = 4;
+const restFactorDefault = 3;
 const retryMs = 2_000;
 const backoffFactorMax = 4;
 /** A result is out of date if its successor is this late. */
@@ -186,7 +187,7 @@ class QueryRun<T> {
   }
 
   #succeed(value: T, { began, busyMs }: { readonly began: Date; readonly busyMs: number }): void {
-    const { everyMs } = this.#query;
+    const { everyMs, restFactor = restFactorDefault } = this.#query;
     this.#failures = 0;
     this.#loadedAt = began;
     clearTimeout(this.#staleTimer);

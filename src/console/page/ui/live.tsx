@@ -8,18 +8,18 @@ export interface Live<T> extends LiveState<T> {
   readonly reload: () => void;
 }
 
-interface LiveOptions extends Pick<LiveQuery<unknown>, "everyMs"> {
+interface LiveOptions extends Omit<LiveQuery<unknown>, "load"> {
   /** The query is loaded again at once if one of these changes. Its last result is shown meanwhile. */
   readonly inputs?: readonly unknown[];
 }
 
-export function useLive<T>(load: LiveQuery<T>["load"], { everyMs, inputs = [] }: LiveOptions): Live<T> {
+export function useLive<T>(load: LiveQuery<T>["load"], { inputs = [], ...timing }: LiveOptions): Live<T> {
   const { live } = useApp();
   const [state, setState] = useState<LiveState<T>>({ value: undefined, error: undefined, staleSince: undefined });
   const latest = useLatest(load);
   const subscription = useRef<Subscription>(undefined);
   useEffect(() => {
-    subscription.current = live.subscribe({ load: (...args) => latest.current(...args), everyMs }, setState);
+    subscription.current = live.subscribe({ load: (...args) => latest.current(...args), ...timing }, setState);
     return () => subscription.current?.stop();
   }, [live]);
   const isFirst = useRef(true);
