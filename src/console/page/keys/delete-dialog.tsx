@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { showBytes } from "../model/escapes.ts";
 import { type KeyRange, readRange } from "../model/kv.ts";
 import { deleteRange } from "../model/transactions.ts";
-import { applyTransfer, copyPages, examplesMax } from "../model/transfer.ts";
+import { applyTransfer, examplesMax, planRestore } from "../model/transfer.ts";
 import { type App, useApp } from "../ui/app.ts";
 import { useLive } from "../ui/live.tsx";
 import { Button, Dialog, Failure } from "../ui/widgets.tsx";
@@ -18,15 +18,9 @@ async function undoDeletion(
   { gateway, notify, t, format }: App,
   { range, revision }: { readonly range: KeyRange; readonly revision: bigint },
 ): Promise<void> {
-  const pages = copyPages(gateway, {
-    range,
-    from: range.key,
-    to: range.key,
-    revision: revision - 1n,
-    keepsLeases: true,
-  });
+  const transfer = planRestore(gateway, { range, revision: revision - 1n });
   const { signal } = new AbortController();
-  for await (const { written, expired } of applyTransfer(gateway, pages, { signal, revision, overwrites: false })) {
+  for await (const { written, expired } of applyTransfer(gateway, transfer, { signal, revision, overwrites: false })) {
     if (written + expired.length === 0) continue;
     const leftOut = `${t.expiredKeys(expired.length, format.number(expired.length))} ${listKeys(expired)}`;
     notify({ text: t.haveRestored(written, format.number(written)) + (expired.length === 0 ? "" : ` ${leftOut}`) });

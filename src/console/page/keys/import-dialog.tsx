@@ -1,8 +1,8 @@
 import { useId, useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { type ImportError, type ImportFile, parseImport } from "../model/export-file.ts";
-import type { PendingPutPages } from "../model/transfer.ts";
+import { type ImportError, type ImportFile, parseImport, suggestReplacedPrefix } from "../model/export-file.ts";
+import { planImport } from "../model/transfer.ts";
 import type { Texts } from "../texts/english.ts";
 import { useApp } from "../ui/app.ts";
 import { Dialog, Note } from "../ui/widgets.tsx";
@@ -33,28 +33,23 @@ export function ImportDialog({ prefix, onClose }: ImportDialogProps) {
   const { t, format } = useApp();
   const [file, setFile] = useState<ImportFile>();
   const [text, setText] = useState(showBytes(prefix));
+  const [typedFrom, setTypedFrom] = useState<string>();
   const inputId = useId();
   const to = readKeyText(text);
   const choose = async (chosen: File | undefined) => {
     const parsed = chosen && parseImport(new Uint8Array(await chosen.arrayBuffer()));
     setFile(parsed);
-    if (parsed?.kind === "file") setText(showBytes(parsed.prefix));
+    setTypedFrom(undefined);
   };
   const read = file?.kind === "file" ? file : undefined;
-  const plan = async (): Promise<PendingPutPages> => {
-    const { keys, prefix: from } = read!;
-    return async function* () {
-      yield keys.map(({ key, value }) => ({
-        key: (key.startsWith(from) ? to! + key.slice(from.length) : key) as ByteText,
-        value,
-      }));
-    };
-  };
+  const fromText = typedFrom ?? (read === undefined ? "" : showBytes(suggestReplacedPrefix(read, to ?? prefix)));
+  const from = readKeyText(fromText);
+  const isReady = read !== undefined && from !== undefined && to !== undefined;
   return (
     <Dialog title={t.importTitle} onClose={onClose}>
       <TransferForm
-        plan={read !== undefined && to !== undefined ? plan : undefined}
-        inputs={[text, file]}
+        plan={isReady ? () => planImport(read.keys, { from, to }) : undefined}
+        inputs={[text, fromText, file]}
         actionLabel={t.import}
         onClose={onClose}
       >
@@ -72,9 +67,10 @@ export function ImportDialog({ prefix, onClose }: ImportDialogProps) {
         {read !== undefined && (
           <>
             <p>{t.keysInFile(read.keys.length, format.number(read.keys.length))}</p>
-            <KeyField label={t.importTo} text={text} onInput={setText} />
+            <KeyField label={t.importFrom} text={fromText} onInput={setTypedFrom} />
           </>
         )}
+        <KeyField label={t.importTo} text={text} onInput={setText} />
       </TransferForm>
     </Dialog>
   );

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import { findDeletions } from "../model/history.ts";
-import { copyPages } from "../model/transfer.ts";
+import { planRestore } from "../model/transfer.ts";
 import { useApp } from "../ui/app.ts";
 import { Freshness, useLive } from "../ui/live.tsx";
 import { Dialog, Field } from "../ui/widgets.tsx";
@@ -22,8 +22,7 @@ export function RestoreDialog({ prefix, onClose }: RestoreDialogProps) {
   const range = { key: prefix, end: prefixEnd(prefix) };
   const deletions = useLive((gateway) => findDeletions(gateway, range), { everyMs: "once" });
   const isNumber = /^[1-9]\d{0,18}$/.test(text);
-  const plan = async () =>
-    copyPages(gateway, { range, from: prefix, to: prefix, revision: BigInt(text), keepsLeases: true });
+  const plan = () => planRestore(gateway, { range, revision: BigInt(text) });
   return (
     <Dialog title={t.restoreTitle} onClose={onClose}>
       <TransferForm plan={isNumber ? plan : undefined} inputs={[text]} actionLabel={t.restore} onClose={onClose}>

@@ -6,10 +6,11 @@ import { showBytes } from "../model/escapes.ts";
 import {
   applyTransfer,
   noProgress,
-  type PendingPutPages,
   type Preview,
   type Progress,
   previewTransfer,
+  type Transfer,
+  TransferRefusedError,
 } from "../model/transfer.ts";
 import { useApp } from "../ui/app.ts";
 import { Button, Check, Failure, Note, ProgressBar } from "../ui/widgets.tsx";
@@ -17,24 +18,21 @@ import { Button, Check, Failure, Note, ProgressBar } from "../ui/widgets.tsx";
 interface TransferFormProps {
   readonly children: ComponentChildren;
   /** What to write; undefined while the input is not complete. */
-  readonly plan: (() => Promise<PendingPutPages>) | undefined;
+  readonly plan: (() => Transfer | Promise<Transfer>) | undefined;
   /** The values that the plan depends on. Changing one invalidates the preview. */
   readonly inputs: readonly unknown[];
   readonly actionLabel: string;
-  /** Runs after the writes, and returns a note for the report. @param isWhole no key was skipped */
-  readonly finish?: ((isWhole: boolean) => Promise<string | undefined>) | undefined;
-  /** Replaces the batched writes if everything fits in one transaction. */
-  readonly atOnce?: () => Promise<boolean>;
   readonly onClose: () => void;
-  readonly onFinished?: (isWhole: boolean) => void;
+  /** Called only if nothing was skipped, so that the report stays open otherwise. */
+  readonly onComplete?: () => void;
 }
 
 type Step =
   | { readonly kind: "input" }
   | { readonly kind: "looking"; readonly preview?: Preview }
-  | { readonly kind: "preview"; readonly preview: Preview; readonly pages: PendingPutPages }
+  | { readonly kind: "preview"; readonly preview: Preview; readonly transfer: Transfer }
   | { readonly kind: "writing"; readonly total: number; readonly progress?: Progress }
-  | { readonly kind: "done"; readonly progress: Progress; readonly note?: string | undefined };
+  | { readonly kind: "done"; readonly progress: Progress };
 
 export function TransferForm(props: TransferFormProps) {
   const { gateway, t, format } = useApp();
@@ -46,6 +44,7 @@ export function TransferForm(props: TransferFormProps) {
   useEffect(() => {
     running.current.abort();
     setStep({ kind: "input" });
+    setError(undefined);
   }, props.inputs);
 
   const attempt = async (work: (signal: AbortSignal) => Promise<void>) => {
@@ -56,42 +55,40 @@ export function TransferForm(props: TransferFormProps) {
       await work(stop.signal);
     } catch (error) {
       setStep({ kind: "input" });
-      if (!stop.signal.aborted) setError(error);
+      if (stop.signal.aborted) return;
+      const isRefused = error instanceof TransferRefusedError;
+      setError(isRefused ? new Error(t.transferRefused[error.reason](showBytes(error.key))) : error);
     }
   };
   const runPreview = () =>
     attempt(async (signal) => {
       setStep({ kind: "looking" });
-      const pages = await props.plan!();
+      // Consent to overwrite applies only to the preview for which it was given.
+      setOverwrites(false);
+      const transfer = await props.plan!();
       let last: Preview | undefined;
-      for await (const preview of previewTransfer(gateway, pages, { signal })) {
+      for await (const preview of previewTransfer(gateway, transfer, { signal })) {
         last = preview;
         if (!signal.aborted) setStep({ kind: "looking", preview });
       }
-      if (!signal.aborted) setStep({ kind: "preview", preview: last!, pages });
+      if (!signal.aborted) setStep({ kind: "preview", preview: last!, transfer });
     });
-  const write = (preview: Preview, pages: PendingPutPages) =>
+  const write = (preview: Preview, transfer: Transfer) =>
     attempt(async (signal) => {
       const total = preview.created + preview.overwritten + preview.same + preview.expired.length;
       setStep({ kind: "writing", total });
-      if (preview.overwritten === 0 && (await props.atOnce?.())) {
-        setStep({ kind: "done", progress: { ...noProgress, written: preview.created } });
-        return props.onFinished?.(true);
-      }
       let progress = noProgress;
       const options = { signal, revision: preview.revision, overwrites };
-      for await (progress of applyTransfer(gateway, pages, options)) {
+      for await (progress of applyTransfer(gateway, transfer, options)) {
         setStep({ kind: "writing", total, progress });
       }
-      const isWhole = progress.kept === 0 && progress.conflicts.length === 0;
-      const note = await props.finish?.(isWhole);
-      setStep({ kind: "done", progress, note });
-      props.onFinished?.(isWhole && note === undefined);
+      setStep({ kind: "done", progress });
+      if (progress.kept + progress.conflicts.length === 0 && progress.sourceKept === undefined) props.onComplete?.();
     });
 
-  /** A transfer interrupted after its last write still needs `finish`. */
-  const hasWork = ({ created, overwritten, same }: Preview) =>
-    created > 0 || (overwritten > 0 && overwrites) || (overwritten === 0 && same > 0 && props.finish !== undefined);
+  /** A move that was interrupted after its last write still has to delete its source. */
+  const hasWork = ({ created, overwritten, same }: Preview, { moved }: Transfer) =>
+    created > 0 || (overwritten > 0 && overwrites) || (overwritten === 0 && same > 0 && moved !== undefined);
   const isBusy = step.kind === "looking" || step.kind === "writing";
   const stopButton = <Button onClick={() => running.current.abort()}>{t.stop}</Button>;
   return (
@@ -114,7 +111,7 @@ export function TransferForm(props: TransferFormProps) {
         )}
         {step.kind === "preview" && <PreviewNote preview={step.preview} />}
         {step.kind === "preview" && <ExpiredNote keys={step.preview.expired} />}
-        {step.kind === "done" && <Report progress={step.progress} note={step.note} />}
+        {step.kind === "done" && <Report progress={step.progress} />}
       </div>
       {step.kind === "preview" && step.preview.overwritten > 0 && (
         <Check
@@ -137,7 +134,11 @@ export function TransferForm(props: TransferFormProps) {
           </Button>
         )}
         {step.kind === "preview" && (
-          <Button kind="main" disabled={!hasWork(step.preview)} onClick={() => write(step.preview, step.pages)}>
+          <Button
+            kind="main"
+            disabled={!hasWork(step.preview, step.transfer)}
+            onClick={() => write(step.preview, step.transfer)}
+          >
             {props.actionLabel}
           </Button>
         )}
@@ -193,13 +194,13 @@ function ExpiredNote({ keys }: { readonly keys: readonly ByteText[] }) {
   );
 }
 
-function Report({ progress, note }: { readonly progress: Progress; readonly note?: string | undefined }) {
+function Report({ progress }: { readonly progress: Progress }) {
   const { t, format } = useApp();
-  const { written, kept, conflicts, expired } = progress;
+  const { written, kept, conflicts, expired, sourceKept } = progress;
   return (
     <>
       <Note kind="good">{t.haveWritten(written, format.number(written))}</Note>
-      {note !== undefined && <Note>{note}</Note>}
+      {sourceKept !== undefined && <Note>{sourceKept === "modified" ? t.oldKeysStay : t.notAllMoved}</Note>}
       {kept > 0 && <Note>{t.haveKept(kept, format.number(kept))}</Note>}
       <ExpiredNote keys={expired} />
       {conflicts.length > 0 && (

@@ -55,6 +55,15 @@ export function prefixEnd(prefix: ByteText): ByteText {
   return "\0" as ByteText;
 }
 
+/** Without an end, the range is a single key. The end "\0" means that there is no upper bound. */
+export function isInRange(
+  key: ByteText,
+  range: { readonly key: ByteText; readonly end?: ByteText | undefined },
+): boolean {
+  if (range.end === undefined) return key === range.key;
+  return key >= range.key && (range.end === "\0" || key < range.end);
+}
+
 /** The first key after this one. */
 export function keyAfter(key: ByteText): ByteText {
   return `${key}\0` as ByteText;

@@ -81,6 +81,14 @@ export function parseImport(bytes: Uint8Array): ImportFile {
   return { kind: "file", prefix, keys: [...keys.values()] };
 }
 
+/**
+ * The prefix that the destination replaces by default. Keys that are all below the destination keep their names: an
+ * import into the whole key space must not strip their prefix.
+ */
+export function suggestReplacedPrefix({ prefix, keys }: Extract<ImportFile, { kind: "file" }>, to: ByteText): ByteText {
+  return keys.every(({ key }) => key.startsWith(to)) ? to : prefix;
+}
+
 function readEntry(entry: unknown, isOfEtcdctl: boolean): PendingPut | undefined {
   if (typeof entry !== "object" || entry === null) return undefined;
   const fields = entry as { readonly [name: string]: unknown };

@@ -2,11 +2,11 @@
 // each. Keys modified after the preview are skipped and reported. A rerun after an interruption skips the keys already
 // written.
 import { findEndedLeases, judgeKey, type Rules, type Verdict } from "../../../admin/undo/judge-key.ts";
-import { type ByteText, toBase64 } from "./bytes.ts";
+import { type ByteText, isInRange, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
-import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readPages, toEntry } from "./kv.ts";
+import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readPages, readRange, toEntry } from "./kv.ts";
 import { isLeaseMissing, leaseExists } from "./leases.ts";
-import { type Change, change } from "./transactions.ts";
+import { type Change, change, deleteRange } from "./transactions.ts";
 
 export interface PendingPut {
   readonly key: ByteText;
@@ -15,7 +15,24 @@ export interface PendingPut {
   readonly lease?: string;
 }
 
-export type PendingPutPages = (signal: AbortSignal) => AsyncIterable<readonly PendingPut[]>;
+export interface Transfer {
+  /** Every call yields the same keys, and each key once. */
+  readonly pages: (signal: AbortSignal) => AsyncIterable<readonly PendingPut[]>;
+  /** The source of a move, which is deleted once all its keys are copied. */
+  readonly moved?: CopyOptions;
+}
+
+/** The preview has found a key that makes the transfer impossible. Nothing has been written. */
+export class TransferRefusedError extends Error {
+  readonly reason: "emptyKey" | "insideSource" | "outsidePrefix";
+  readonly key: ByteText;
+
+  constructor(reason: TransferRefusedError["reason"], key: ByteText) {
+    super(reason);
+    this.reason = reason;
+    this.key = key;
+  }
+}
 
 interface TransferOptions {
   readonly signal: AbortSignal;
@@ -43,6 +60,8 @@ export interface Progress {
   readonly conflicts: readonly ByteText[];
   /** Left out, because their lease has ended. */
   readonly expired: readonly ByteText[];
+  /** Why the source of a move was not deleted. */
+  readonly sourceKept?: "notAllCopied" | "modified";
 }
 
 export const noProgress: Progress = { written: 0, same: 0, kept: 0, conflicts: [], expired: [] };
@@ -98,16 +117,22 @@ function judge(
   return judgeKey({ value, lease: lease ?? current?.lease ?? "0" }, current, { endedLeases, overwrites });
 }
 
-/** Yields the preview so far after each batch. */
+/**
+ * Yields the preview so far after each batch.
+ * @throws {TransferRefusedError}
+ */
 export async function* previewTransfer(
   gateway: Gateway,
-  pages: PendingPutPages,
+  { pages, moved }: Transfer,
   { signal }: TransferOptions,
 ): AsyncGenerator<Preview> {
   const examples: { key: ByteText; isNew: boolean }[] = [];
   const expired: ByteText[] = [];
   let preview: Preview = { created: 0, overwritten: 0, same: 0, expired, examples, revision: 0n };
   for await (const part of parts(pages(signal))) {
+    // Such a key would be deleted with the source. After an interruption, it could not be told from a source key.
+    const inside = moved && part.find(({ key }) => isInRange(key, moved.range));
+    if (inside !== undefined) throw new TransferRefusedError("insideSource", inside.key);
     const current = await readCurrent(gateway, part, signal);
     let { created, overwritten, same } = preview;
     for (const wanted of part) {
@@ -133,14 +158,20 @@ interface ApplyOptions extends TransferOptions {
   readonly overwrites: boolean;
 }
 
-/** Yields the progress after each batch. */
+/** Yields the progress after each batch, and the outcome last. A move must have passed `previewTransfer`. */
 export async function* applyTransfer(
   gateway: Gateway,
-  pages: PendingPutPages,
+  { pages, moved }: Transfer,
   { signal, ...options }: ApplyOptions,
 ): AsyncGenerator<Progress> {
   let progress = noProgress;
   yield progress;
+  const atOnce = moved && (await planAtomicMove(gateway, moved));
+  signal.throwIfAborted();
+  if (atOnce !== undefined && (await tryChanges(gateway, atOnce))) {
+    yield { ...progress, written: atOnce.length / 2 };
+    return;
+  }
   for await (const part of parts(pages(signal))) {
     for (let isWritten = false; !isWritten;) {
       signal.throwIfAborted();
@@ -157,6 +188,12 @@ export async function* applyTransfer(
       };
     }
     yield progress;
+  }
+  if (moved === undefined) return;
+  signal.throwIfAborted();
+  if (progress.kept > 0 || progress.conflicts.length > 0) yield { ...progress, sourceKept: "notAllCopied" };
+  else if ((await deleteRange(gateway, moved.range, moved.revision)).kind === "conflict") {
+    yield { ...progress, sourceKept: "modified" };
   }
 }
 
@@ -195,22 +232,32 @@ function planBatch(
   return { changes, conflicts, expired, same, kept };
 }
 
-interface CopyOptions {
-  readonly range: KeyRange;
+interface Renaming {
   /** The prefix to replace. */
   readonly from: ByteText;
   readonly to: ByteText;
+}
+
+/** Distinct keys get distinct names. */
+function rename(key: ByteText, { from, to }: Renaming): ByteText {
+  if (!key.startsWith(from)) throw new TransferRefusedError("outsidePrefix", key);
+  if (key === from && to === "") throw new TransferRefusedError("emptyKey", key);
+  return (to + key.slice(from.length)) as ByteText;
+}
+
+interface CopyOptions extends Renaming {
+  readonly range: KeyRange;
   readonly revision: bigint;
   readonly keepsLeases: boolean;
 }
 
-/** The keys of a range as they were at a revision, under another prefix or the same one. */
-export function copyPages(gateway: Gateway, options: CopyOptions): PendingPutPages {
-  const { range, from, to, revision, keepsLeases } = options;
+/** The source is read at one revision, so the transfer never reads what it has written. */
+function copyPages(gateway: Gateway, options: CopyOptions): Transfer["pages"] {
+  const { range, revision, keepsLeases } = options;
   return async function* (signal) {
     for await (const { entries } of readPages(gateway, { ...range, revision, signal })) {
       yield entries.map(({ key, value, lease }) => ({
-        key: (to + key.slice(from.length)) as ByteText,
+        key: rename(key, options),
         value,
         ...(keepsLeases ? { lease } : {}),
       }));
@@ -218,20 +265,46 @@ export function copyPages(gateway: Gateway, options: CopyOptions): PendingPutPag
   };
 }
 
+/** Copies or moves a key, or the keys of a prefix, as they are now. */
+export async function planCopy(
+  gateway: Gateway,
+  { range, to, isMove }: { readonly range: KeyRange; readonly to: ByteText; readonly isMove: boolean },
+): Promise<Transfer> {
+  const { revision } = await readRange(gateway, { ...range, countOnly: true });
+  const options = { range, from: range.key, to, revision, keepsLeases: isMove };
+  return { pages: copyPages(gateway, options), ...(isMove ? { moved: options } : {}) };
+}
+
+/** Writes the keys of a range back as they were at a revision. */
+export function planRestore(
+  gateway: Gateway,
+  { range, revision }: { readonly range: KeyRange; readonly revision: bigint },
+): Transfer {
+  return { pages: copyPages(gateway, { range, from: range.key, to: range.key, revision, keepsLeases: true }) };
+}
+
+export function planImport(keys: readonly PendingPut[], renaming: Renaming): Transfer {
+  return {
+    async *pages() {
+      yield keys.map(({ key, value }) => ({ key: rename(key, renaming), value }));
+    },
+  };
+}
+
 /** Maximum keys moved in one transaction. Each takes two operations. */
 const movedAtOnceMax = 50;
 
-/** Plans a move as a single transaction. Returns undefined if there are too many keys or bytes for one. */
-export async function planMove(gateway: Gateway, options: CopyOptions): Promise<readonly Change[] | undefined> {
+/** The changes fail if a new name is taken. Returns undefined if they do not fit in one transaction. */
+async function planAtomicMove(gateway: Gateway, options: CopyOptions): Promise<readonly Change[] | undefined> {
+  const { range, revision } = options;
   const changes: Change[] = [];
   let bytes = 0;
-  for await (const { entries, hasMore } of readPages(gateway, options.range)) {
+  for await (const { entries, hasMore } of readPages(gateway, { ...range, revision })) {
     if (hasMore || entries.length > movedAtOnceMax) return undefined;
     for (const { key, value, lease, modRevision } of entries) {
-      const newKey = (options.to + key.slice(options.from.length)) as ByteText;
-      changes.push({ kind: "put", key: newKey, value, lease, seenRevision: 0n });
+      changes.push({ kind: "put", key: rename(key, options), value, lease, seenRevision: 0n });
       changes.push({ kind: "delete", key, seenRevision: modRevision });
-      bytes += value.length;
+      bytes += key.length + value.length;
     }
   }
   return bytes > bytesPerBatch ? undefined : changes;

@@ -77,7 +77,13 @@ export const editing = {
   fromPrefix: "All keys with prefix",
   newName: "New name",
   newPrefix: "New prefix",
-  moveInside: "Keys cannot be moved under their own prefix. Copy them, or choose another prefix.",
+  transferRefused: {
+    insideSource: (key: string) =>
+      `Nothing was renamed: the new name ${key} would still have the old prefix. Rename to an unrelated prefix first, and from there to this one.`,
+    emptyKey: (key: string) => `Nothing was written: the key ${key} would get an empty name. Choose another prefix.`,
+    outsidePrefix: (key: string) =>
+      `Nothing was written: the key ${key} does not start with the prefix to replace. Shorten that prefix.`,
+  },
   copyLeaseHint: "Copies are not attached to leases and do not expire.",
   notAllMoved: "The source keys were not deleted, because some keys were not copied.",
   oldKeysStay:
@@ -113,6 +119,7 @@ export const editing = {
   import: "Import",
   importFile: "File",
   importHint: "A file exported from this console, or the output of “etcdctl get --prefix --write-out=json”.",
+  importFrom: "Prefix to replace",
   importTo: "Destination prefix",
   keysInFile: (count: number, shown: string) => `${keys(count, shown)} in the file`,
   importNoJson: (reason: string) => `The file is not valid JSON: ${reason}`,
