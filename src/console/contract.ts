@@ -241,6 +241,8 @@ export interface ConsoleWritersRequest {
 export interface ConsoleWriters {
   /** Maps each revision to its writer. Revisions that no audit log mentions are absent. */
   readonly writers: Readonly<Record<string, ConsoleWriter>>;
+  /** The audit logs that could not be read, each with the system's error code. */
+  readonly unreadable: readonly { readonly file: string; readonly code: string }[];
 }
 
 interface ConsoleWriter {

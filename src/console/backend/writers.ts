@@ -8,10 +8,9 @@ import type { ConsoleWriters, ConsoleWritersRequest } from "../contract.ts";
 const changesMax = 1_000;
 
 /**
- * Reads the audit logs to their end.
+ * Reads the audit logs to their end. One that cannot be read is reported, and does not hide the others.
  * @param options.bytesMax - maximum bytes to read from the tail of each log
  * @throws {StatusError} for a bad request
- * @throws the system's error
  */
 export async function findWriters(
   files: readonly string[],
@@ -20,10 +19,17 @@ export async function findWriters(
 ): Promise<ConsoleWriters> {
   const changes = checked(request).map(({ revision, type }) => ({ revision: Number(revision), type }));
   const writers = new Writers(changes);
+  const unreadable: ConsoleWriters["unreadable"][number][] = [];
   for (const file of files) {
-    // A pipe reports size 0, so it is read from its start.
-    const start = Math.max(0, (await stat(file)).size - bytesMax);
-    await writers.readFile(file, start);
+    try {
+      // A pipe reports size 0, so it is read from its start.
+      const start = Math.max(0, (await stat(file)).size - bytesMax);
+      await writers.readFile(file, start);
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === undefined) throw error;
+      unreadable.push({ file, code });
+    }
   }
   const found = changes.flatMap((change) => {
     const writer = writers.of(change);
@@ -32,7 +38,7 @@ export async function findWriters(
     const names = { ...(user && { user }), ...(certificate && { certificate }) };
     return [[String(change.revision), { ...names, remote, time }] as const];
   });
-  return { writers: Object.fromEntries(found) };
+  return { writers: Object.fromEntries(found), unreadable };
 }
 
 function checked({ changes }: Partial<ConsoleWritersRequest>): ConsoleWritersRequest["changes"] {

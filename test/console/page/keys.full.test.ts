@@ -164,6 +164,7 @@ test("a concurrent change is not silently overwritten", async () => {
   await putAll(shared.member.endpoint, [["/app/shared", "theirs\ntwo"]]);
   await shared.page.getByText("This key was modified while you were editing").waitFor();
   assert.equal(await storedValue("/app/shared"), "theirs\ntwo");
+  await shared.button("Review change").click();
   await shared.button("Keep my edits").click();
   await editor().fill("theirs\nmine");
   await shared.button("Review change").click();
@@ -179,7 +180,7 @@ test("the history shows each version's diff, includes versions before a deletion
   await putAll(shared.member.endpoint, [["/app/past", "third"]]);
   await shared.open(keyAddress("/app/past"));
   await shared.page.getByRole("radio", { name: "History" }).check();
-  await shared.button("Find versions before deletion").click();
+  await shared.button("Check whether it existed before").click();
   const versions = shared.page.getByRole("list", { name: "Versions" }).getByRole("listitem");
   await versions.nth(3).waitFor();
   assert.equal(await versions.count(), 4);

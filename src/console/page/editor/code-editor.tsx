@@ -13,7 +13,7 @@ interface CodeEditorProps extends EditorOptions {
  * initial value: feeding a stale value back would undo recent typing.
  */
 export function CodeEditor(props: CodeEditorProps) {
-  const { text, label, language, isReadOnly } = props;
+  const { text, label, language, isReadOnly, isCrlf = false } = props;
   const { t } = useApp();
   const parent = useRef<HTMLDivElement>(null);
   const handle = useRef<EditorHandle>(undefined);
@@ -35,7 +35,7 @@ export function CodeEditor(props: CodeEditorProps) {
     if (isReadOnly) handle.current?.setText(text);
   }, [text, isReadOnly]);
   useEffect(() => {
-    handle.current?.setOptions({ label, language, isReadOnly });
-  }, [label, language, isReadOnly]);
+    handle.current?.setOptions({ label, language, isReadOnly, isCrlf });
+  }, [label, language, isReadOnly, isCrlf]);
   return <div ref={parent} class="editor" />;
 }

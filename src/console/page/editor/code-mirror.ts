@@ -15,6 +15,8 @@ export interface EditorOptions {
   readonly label: string;
   readonly language: EditorLanguage;
   readonly isReadOnly: boolean;
+  /** Each line break stands for "\r\n", so pasted ones lose their "\r" too. */
+  readonly isCrlf?: boolean;
 }
 
 export interface EditorHandle {
@@ -35,6 +37,19 @@ const theme = EditorView.theme({
     backgroundColor: "var(--selected)",
   },
   ".cm-panels": { backgroundColor: "var(--panel)", color: "var(--text)" },
+  // CodeMirror's own colours for these are fixed, and suit only a light page.
+  ".cm-panels-top": { borderBottomColor: "var(--line)" },
+  ".cm-panels-bottom": { borderTopColor: "var(--line)" },
+  ".cm-textfield, .cm-button": {
+    background: "var(--field)",
+    color: "var(--text)",
+    border: "1px solid var(--edge)",
+    borderRadius: "4px",
+    fontSize: "12px",
+  },
+  ".cm-button:active": { background: "var(--selected)" },
+  ".cm-searchMatch": { backgroundColor: "var(--warning-back)", outline: "1px solid var(--edge)" },
+  ".cm-searchMatch-selected": { outline: "2px solid var(--warning)" },
   ".cm-specialChar": { color: "var(--bad)" },
 });
 
@@ -48,11 +63,12 @@ const colours = HighlightStyle.define([
 /** Longer texts are too expensive to highlight. */
 const colouredLengthMax = 2_000_000;
 
-function extensionsFor({ label, language, isReadOnly }: EditorOptions, length: number): Extension {
+function extensionsFor({ label, language, isReadOnly, isCrlf }: EditorOptions, length: number): Extension {
   const isColoured = length <= colouredLengthMax;
   return [
     EditorState.readOnly.of(isReadOnly),
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
+    isCrlf ? EditorView.clipboardInputFilter.of((text) => text.replaceAll("\r\n", "\n")) : [],
     isColoured && language === "json" ? json() : [],
     isColoured && language === "yaml" ? yaml() : [],
   ];

@@ -3,15 +3,16 @@ import { useState } from "preact/hooks";
 import type { ConsoleWriters } from "../../contract.ts";
 import { type ByteText, noBytes } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { comparableText, detectFormats } from "../model/formats.ts";
+import { detectFormats } from "../model/formats.ts";
 import type { Gateway } from "../model/gateway.ts";
 import { findEarlierVersions, readVersions, type Version, type Versions } from "../model/history.ts";
-import { readRange } from "../model/kv.ts";
+import { type Entry, readRange } from "../model/kv.ts";
 import { isLeaseMissing } from "../model/leases.ts";
 import { change } from "../model/transactions.ts";
+import { isDenied } from "../model/users.ts";
 import { useApp } from "../ui/app.ts";
-import { DiffView } from "../ui/diff-view.tsx";
-import { Freshness, useLive } from "../ui/live.tsx";
+import { ValueDiff } from "../ui/diff-view.tsx";
+import { Freshness, type Live, useLive } from "../ui/live.tsx";
 import { Button, Choice, describeError, Failure } from "../ui/widgets.tsx";
 import type { KeyState } from "./live-entry.ts";
 
@@ -23,8 +24,8 @@ interface HistoryPaneProps {
 const versionsPerStep = 20;
 
 interface History extends Versions {
-  /** The state of the key for which it was read. */
-  readonly of: KeyState;
+  /** The entry for which it was read. */
+  readonly of: Entry | undefined;
   /** The history before the key's latest creation was searched too. */
   readonly isWhole: boolean;
 }
@@ -41,11 +42,15 @@ async function readMore(gateway: Gateway, key: ByteText, known: History): Promis
 }
 
 /** Each reload adds a step to the history, until the key changes. */
-function useHistory(key: ByteText, current: KeyState) {
+function useHistory(key: ByteText, current: Entry | undefined): Live<History> {
   return useLive<History>(
     async (gateway, previous) => {
       const empty = { of: current, versions: [], before: "more", isWhole: false } as const;
-      const history = await readMore(gateway, key, previous?.of === current ? previous : empty);
+      const history = await readMore(
+        gateway,
+        key,
+        previous !== undefined && previous.of === current ? previous : empty,
+      );
       // A deleted key has only versions from before its deletion.
       const isGone = history.versions.length === 0 && history.before === "absent" && !history.isWhole;
       return isGone ? readMore(gateway, key, history) : history;
@@ -54,34 +59,55 @@ function useHistory(key: ByteText, current: KeyState) {
   );
 }
 
-/** The authors of the changes, or the error from looking them up, or the command that lists them. */
-function useWriters(versions: readonly Version[]) {
-  const app = useApp();
-  const { host } = app;
+/** The authors of the changes. Undefined if the host has no audit log. */
+function useWriters(versions: readonly Version[]): Live<ConsoleWriters | undefined> {
+  const { host } = useApp();
   const changes = versions.map(({ revision, kind }) => ({
     revision: String(revision),
     type: kind === "put" ? "PUT" : "DELETE",
   }));
-  const { value, error } = useLive(
+  return useLive(
     async (gateway) => {
       if (host.unanswered.writers !== undefined || changes.length === 0) return undefined;
       return gateway.callHost<ConsoleWriters>("writers", { changes: changes.slice(0, 1000) });
     },
     { everyMs: "once", inputs: [changes.length, changes[0]?.revision] },
   );
-  return {
-    writers: value?.writers ?? {},
-    failure: error === undefined ? undefined : describeError(app, error),
-    command: host.unanswered.writers,
-  };
+}
+
+/** Says why authors may be missing. */
+function WritersNote({ of: { value, error } }: { readonly of: Live<ConsoleWriters | undefined> }) {
+  const app = useApp();
+  const { t, host } = app;
+  if (host.unanswered.writers !== undefined) {
+    return (
+      <p class="faint small pad">
+        {t.writersElsewhere} <code>{host.unanswered.writers}</code>
+      </p>
+    );
+  }
+  if (error !== undefined) {
+    return (
+      <p class="faint small pad">{isDenied(error) ? t.writersForRoot : describeError(app, error, { isRead: true })}</p>
+    );
+  }
+  return (
+    <>
+      {value?.unreadable.map(({ file, code }) => (
+        <p key={file} class="warning-text small pad">
+          {code === "ENOENT" ? t.auditLogMissing(file) : t.auditLogUnreadable(file, code)}
+        </p>
+      ))}
+    </>
+  );
 }
 
 export function HistoryPane({ name, current }: HistoryPaneProps) {
   const { t, format } = useApp();
-  const live = useHistory(name, current);
+  const live = useHistory(name, current.entry);
   const history = live.value;
   const [chosen, setChosen] = useState<bigint>();
-  const { writers, failure, command } = useWriters(history?.versions ?? []);
+  const writers = useWriters(history?.versions ?? []);
   const versions = history?.versions ?? [];
   const at = Math.max(
     0,
@@ -93,7 +119,7 @@ export function HistoryPane({ name, current }: HistoryPaneProps) {
       <Freshness of={live} />
       <div class="versions">
         <ol aria-label={t.versions}>
-          {versions.map(({ revision, kind }, index) => (
+          {versions.map(({ revision, kind, entry }, index) => (
             <li key={String(revision)}>
               <button
                 type="button"
@@ -103,22 +129,16 @@ export function HistoryPane({ name, current }: HistoryPaneProps) {
               >
                 <b>{format.number(revision)}</b>
                 {kind === "delete" && <span class="bad-text">{t.deleted}</span>}
-                <WriterLine writer={writers[String(revision)]} />
+                {entry?.version === 1n && <span>{t.created}</span>}
+                <WriterLine writer={writers.value?.writers[String(revision)]} />
               </button>
             </li>
           ))}
         </ol>
         {history !== undefined && <HistoryEnd history={history} onMore={live.reload} />}
-        {failure !== undefined && <p class="faint small pad">{failure}</p>}
-        {command !== undefined && (
-          <p class="faint small pad">
-            {t.writersElsewhere} <code>{command}</code>
-          </p>
-        )}
+        <WritersNote of={writers} />
       </div>
-      {version !== undefined && (
-        <VersionPane {...{ name, version, current }} previous={versions[at + 1]} isNewest={at === 0} />
-      )}
+      {version !== undefined && <VersionPane {...{ name, version, current }} previous={versions[at + 1]} />}
     </div>
   );
 }
@@ -140,22 +160,27 @@ function HistoryEnd({ history, onMore }: { readonly history: History; readonly o
   if (history.isWhole) {
     return <p class="faint small pad">{history.versions.length === 0 ? t.noHistory : t.wholeHistory}</p>;
   }
-  return <Button onClick={onMore}>{history.before === "more" ? t.showOlder : t.findEarlier}</Button>;
+  if (history.before === "more") return <Button onClick={onMore}>{t.showOlder}</Button>;
+  // Only a replay of all retained changes can tell whether the key existed before. That is too costly to do unasked.
+  return (
+    <>
+      <p class="faint small pad">{t.historySinceCreation}</p>
+      <Button onClick={onMore}>{t.findEarlier}</Button>
+    </>
+  );
 }
 
 interface VersionPaneProps extends HistoryPaneProps {
   readonly version: Version;
   readonly previous: Version | undefined;
-  readonly isNewest: boolean;
 }
 
-function VersionPane({ name, version, previous, current, isNewest }: VersionPaneProps) {
+function VersionPane({ name, version, previous, current }: VersionPaneProps) {
   const { gateway, t, format, notify } = useApp();
   const [against, setAgainst] = useState<"previous" | "current">("previous");
   const [error, setError] = useState<unknown>();
   const value = version.entry?.value;
   const shownFormat = detectFormats(value ?? noBytes, showBytes(name))[0]!;
-  const text = (value: ByteText | undefined) => comparableText(value ?? noBytes, shownFormat);
   const other = against === "previous" ? previous?.entry?.value : current.entry?.value;
   const restore = async () => {
     setError(undefined);
@@ -182,15 +207,17 @@ function VersionPane({ name, version, previous, current, isNewest }: VersionPane
             ["current", t.versionNow],
           ]}
         />
-        {value !== undefined && !(isNewest && current.entry?.value === value) && (
-          <Button onClick={restore}>{t.restoreVersion}</Button>
+        {value !== undefined && current.entry?.value !== value && (
+          <Button onClick={restore} disabled={current.isSettling}>
+            {t.restoreVersion}
+          </Button>
         )}
       </div>
       <Failure error={error} />
       {against === "previous" ? (
-        <DiffView before={text(other)} after={text(value)} label={label} />
+        <ValueDiff before={other} after={value} format={shownFormat} label={label} />
       ) : (
-        <DiffView before={text(value)} after={text(other)} label={label} />
+        <ValueDiff before={value} after={other} format={shownFormat} label={label} />
       )}
     </div>
   );

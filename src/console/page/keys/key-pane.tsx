@@ -10,7 +10,7 @@ import { formatRoute } from "../ui/route.ts";
 import { Button, Choice, CopyButton } from "../ui/widgets.tsx";
 import { CopyDialog } from "./copy-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
-import { getDraft } from "./drafts.ts";
+import { useDraft } from "./drafts.ts";
 import { HistoryPane } from "./history-pane.tsx";
 import { useLiveEntry } from "./live-entry.ts";
 import { ValuePane } from "./value-pane.tsx";
@@ -23,6 +23,7 @@ export function KeyPane({ name }: KeyPaneProps) {
   const { t } = useApp();
   const live = useLiveEntry(name);
   const state = live.value;
+  const [draft, setDraft] = useDraft(name);
   const [part, setPart] = useState<"value" | "history">("value");
   const [dialog, setDialog] = useState<"copy" | "move" | "delete">();
   const range = { key: name, end: undefined };
@@ -35,8 +36,8 @@ export function KeyPane({ name }: KeyPaneProps) {
       <Freshness of={live} />
       {state !== undefined && (
         <>
-          {state.entry === undefined ? (
-            <p class="facts">{t.noSuchKey}</p>
+          {state.isSettling || state.entry === undefined ? (
+            <p class="facts">{state.isSettling ? t.loading : t.noSuchKey}</p>
           ) : (
             <Facts entry={state.entry} isLiveUpdate={state.isLiveUpdate} />
           )}
@@ -62,10 +63,10 @@ export function KeyPane({ name }: KeyPaneProps) {
               </>
             )}
           </div>
-          {part === "history" && getDraft(name) === undefined ? (
+          {part === "history" ? (
             <HistoryPane name={name} current={state} />
           ) : (
-            <ValuePane name={name} state={state} />
+            <ValuePane name={name} state={state} draft={draft} onDraft={setDraft} />
           )}
         </>
       )}

@@ -1,45 +1,38 @@
 // Shows, edits, reviews and saves a value. Concurrent changes are shown before anything is overwritten.
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { CodeEditor } from "../editor/code-editor.tsx";
-import { type ByteText, noBytes } from "../model/bytes.ts";
+import { type ByteText, noBytes, toText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { comparableText, detectFormats, editedForm, type Format } from "../model/formats.ts";
+import { detectFormats, editView, type Format, openView } from "../model/formats.ts";
 import { findJsonError } from "../model/json-layout.ts";
-import type { Entry } from "../model/kv.ts";
 import { change } from "../model/transactions.ts";
 import { useApp } from "../ui/app.ts";
-import { DiffView } from "../ui/diff-view.tsx";
+import { ValueDiff } from "../ui/diff-view.tsx";
 import { Button, Choice, Failure, Note } from "../ui/widgets.tsx";
-import { type Draft, getDraft, storeDraft } from "./drafts.ts";
+import type { Draft } from "./drafts.ts";
 import { KubernetesValue } from "./kubernetes-value.tsx";
 import type { KeyState } from "./live-entry.ts";
 
 interface ValuePaneProps {
   readonly name: ByteText;
   readonly state: KeyState;
+  readonly draft: Draft | undefined;
+  readonly onDraft: (draft: Draft | undefined) => void;
 }
 
-const languages = { text: "plain", json: "json", yaml: "yaml", hex: "plain", kubernetes: "yaml" } as const;
+const languages = { text: "plain", json: "json", yaml: "yaml", hex: "plain" } as const;
 
-export function ValuePane({ name, state: { entry } }: ValuePaneProps) {
+export function ValuePane({ name, state, draft, onDraft }: ValuePaneProps) {
   const { t } = useApp();
-  const [draft, setDraft] = useState(() => getDraft(name));
   const [chosen, setChosen] = useState<Format>();
-  const update = (draft: Draft | undefined) => {
-    storeDraft(name, draft);
-    setDraft(draft);
-  };
-  if (draft !== undefined) {
-    return <DraftPane {...{ name, draft, entry }} onDraft={update} />;
-  }
+  const { entry } = state;
   const value = entry?.value ?? noBytes;
-  const formats = detectFormats(value, name);
+  const formats = useMemo(() => detectFormats(value, name), [value, name]);
   const format = chosen !== undefined && formats.includes(chosen) ? chosen : formats[0]!;
-  const edit = () => {
-    const editedFormat = format === "kubernetes" ? "hex" : format;
-    const { text } = editedForm(value, editedFormat);
-    update({ format: editedFormat, text, base: entry });
-  };
+  const view = useMemo(() => openView(value, format), [value, format]);
+  if (draft !== undefined) return <DraftPane {...{ name, state, draft, onDraft }} />;
+  if (state.isSettling) return null;
+  const edit = () => onDraft({ view, step: "editing", base: entry });
   if (entry === undefined) {
     return (
       <div class="tools">
@@ -62,12 +55,7 @@ export function ValuePane({ name, state: { entry } }: ValuePaneProps) {
       {format === "kubernetes" ? (
         <KubernetesValue value={value} />
       ) : (
-        <CodeEditor
-          text={editedForm(value, format).text}
-          language={languages[format]}
-          label={t.valueOf(showBytes(name))}
-          isReadOnly
-        />
+        <CodeEditor text={view.text} language={languages[view.format]} label={t.valueOf(showBytes(name))} isReadOnly />
       )}
     </div>
   );
@@ -79,6 +67,9 @@ interface FormatChoiceProps {
   readonly onChange: (format: Format) => void;
 }
 
+/** The order is fixed, so that the choices do not move when the value changes. */
+const allFormats = ["kubernetes", "text", "json", "yaml", "hex"] as const;
+
 function FormatChoice({ formats, format, onChange }: FormatChoiceProps) {
   const { t } = useApp();
   const names = { text: t.text, json: "JSON", yaml: "YAML", hex: "Hex", kubernetes: "Kubernetes" };
@@ -88,16 +79,13 @@ function FormatChoice({ formats, format, onChange }: FormatChoiceProps) {
       isLabelHidden
       value={format}
       onChange={onChange}
-      options={formats.map((format) => [format, names[format]])}
+      options={allFormats.filter((format) => formats.includes(format)).map((format) => [format, names[format]])}
     />
   );
 }
 
-interface DraftPaneProps {
-  readonly name: ByteText;
+interface DraftPaneProps extends ValuePaneProps {
   readonly draft: Draft;
-  readonly entry: Entry | undefined;
-  readonly onDraft: (draft: Draft | undefined) => void;
 }
 
 function useSyntaxError(format: Format, text: string): string | undefined {
@@ -115,35 +103,35 @@ function useSyntaxError(format: Format, text: string): string | undefined {
   return format === "json" && text !== "" ? findJsonError(text) : yamlError;
 }
 
-function DraftPane({ name, draft, entry, onDraft }: DraftPaneProps) {
+function DraftPane(props: DraftPaneProps) {
   const { t } = useApp();
-  const [isReviewing, setReviewing] = useState(false);
-  const { format, text, base } = draft;
-  const baseValue = base?.value ?? noBytes;
-  const value = editedForm(baseValue, format).toValue(text);
+  const { name, state, draft, onDraft } = props;
+  const { view, base } = draft;
+  const { format, text, value } = view;
   const syntaxError = useSyntaxError(format, text);
-  // The watch may report the user's own change before the response arrives.
-  const isOutdated = base?.modRevision !== entry?.modRevision && entry?.value !== value;
-  if (isOutdated && value !== undefined) {
-    const decide = (draft: Draft | undefined) => {
-      setReviewing(false);
-      onDraft(draft);
-    };
-    return <EditConflict {...{ draft, entry, value }} onDraft={decide} />;
+  // If the key has the draft's value, nothing can be lost. That may be this draft's own save.
+  const isOutdated =
+    base?.modRevision !== state.entry?.modRevision && (value === undefined || state.entry?.value !== value);
+  const conflictNote = isOutdated && (
+    <Note kind="warning">
+      <span role="alert">{state.entry === undefined ? t.deletedMeanwhile : t.changedMeanwhile}</span>
+    </Note>
+  );
+  if (draft.step === "reviewing" && value !== undefined) {
+    return (
+      <div class="value">
+        {conflictNote}
+        {isOutdated ? <EditConflict {...props} value={value} /> : <Review {...props} value={value} />}
+      </div>
+    );
   }
-  if (isReviewing && value !== undefined) {
-    const save = { name, draft, value, onDraft, onBack: () => setReviewing(false) };
-    return <Review {...save} />;
-  }
-  const setFormat = (next: Format) => {
-    if (value !== undefined) onDraft({ format: next, text: editedForm(value, next).text, base });
-  };
+  const isText = value !== undefined && toText(value) !== undefined;
   return (
     <form
       class="value"
       onSubmit={(event) => {
         event.preventDefault();
-        if (value !== undefined) setReviewing(true);
+        if (value !== undefined) onDraft({ ...draft, step: "reviewing" });
       }}
       onKeyDown={(event) => {
         if (event.key !== "s" || !(event.ctrlKey || event.metaKey)) return;
@@ -153,22 +141,24 @@ function DraftPane({ name, draft, entry, onDraft }: DraftPaneProps) {
     >
       <div class="tools">
         <FormatChoice
-          formats={value === undefined ? [format] : editableFormats(value, name)}
+          formats={isText ? ["text", "json", "yaml", "hex"] : ["hex"]}
           format={format}
-          onChange={setFormat}
+          onChange={(next) => value !== undefined && onDraft({ ...draft, view: openView(value, next) })}
         />
         <Button type="submit" kind="main" disabled={value === undefined}>
           {t.reviewChange}
         </Button>
         <Button onClick={() => onDraft(undefined)}>{t.discard}</Button>
       </div>
+      {conflictNote}
       <CodeEditor
         key={format}
         text={text}
         language={languages[format]}
         label={t.valueOf(showBytes(name))}
         isReadOnly={false}
-        onInput={(text) => onDraft({ ...draft, text })}
+        isCrlf={view.encoding === "crlf"}
+        onInput={(text) => onDraft({ ...draft, view: editView(view, text) })}
         hasFocus
       />
       <p class={`small ${value === undefined ? "bad-text" : "faint"}`} role="status">
@@ -178,20 +168,15 @@ function DraftPane({ name, draft, entry, onDraft }: DraftPaneProps) {
   );
 }
 
-function editableFormats(value: ByteText, name: ByteText): readonly Format[] {
-  return detectFormats(value, name).filter((format) => format !== "kubernetes");
-}
-
-interface ReviewProps extends Omit<DraftPaneProps, "entry"> {
+interface ReviewProps extends DraftPaneProps {
   readonly value: ByteText;
-  readonly onBack: () => void;
 }
 
-function Review({ name, draft, value, onDraft, onBack }: ReviewProps) {
+function Review({ name, draft, value, onDraft }: ReviewProps) {
   const { gateway, t, notify } = useApp();
   const [error, setError] = useState<unknown>();
   const [isSaving, setSaving] = useState(false);
-  const { base, format } = draft;
+  const { base, view } = draft;
   const undo = async (revision: bigint) => {
     const seen = { key: name, seenRevision: revision };
     const outcome = await change(gateway, [
@@ -224,54 +209,36 @@ function Review({ name, draft, value, onDraft, onBack }: ReviewProps) {
     }
   };
   return (
-    <div class="value">
+    <>
       <h3>{base === undefined ? t.reviewNewKey : t.reviewTitle}</h3>
-      <DiffView
-        before={base === undefined ? "" : comparableText(base.value, format)}
-        after={comparableText(value, format)}
-        label={t.reviewTitle}
-      />
+      <ValueDiff before={base?.value} after={value} format={view.format} label={t.reviewTitle} />
       <Failure error={error} />
       <div class="tools">
         <Button kind="main" onClick={save} disabled={isSaving}>
           {t.save}
         </Button>
-        <Button onClick={onBack}>{t.backToEditing}</Button>
+        <Button onClick={() => onDraft({ ...draft, step: "editing" })} disabled={isSaving}>
+          {t.backToEditing}
+        </Button>
       </div>
-    </div>
+    </>
   );
 }
 
-interface ChangedMeanwhileProps {
-  readonly draft: Draft;
-  readonly entry: Entry | undefined;
-  readonly value: ByteText;
-  readonly onDraft: (draft: Draft | undefined) => void;
-}
-
-function EditConflict({ draft, entry, value, onDraft }: ChangedMeanwhileProps) {
+function EditConflict({ state: { entry }, draft: { view, base }, value, onDraft }: ReviewProps) {
   const { t } = useApp();
-  const { base, format } = draft;
-  const shown = (value: ByteText | undefined) => comparableText(value ?? noBytes, format);
-  const keepMine = () => {
-    const { text } = editedForm(value, format);
-    onDraft({ format, text, base: entry });
-  };
   return (
-    <div class="value">
-      <Note kind="warning">
-        <span role="alert">{entry === undefined ? t.deletedMeanwhile : t.changedMeanwhile}</span>
-      </Note>
+    <>
       <h3>{t.theirChange}</h3>
-      <DiffView before={shown(base?.value)} after={shown(entry?.value)} label={t.theirChange} />
+      <ValueDiff before={base?.value} after={entry?.value} format={view.format} label={t.theirChange} />
       <h3>{t.yourTextInstead}</h3>
-      <DiffView before={shown(entry?.value)} after={shown(value)} label={t.yourTextInstead} />
+      <ValueDiff before={entry?.value} after={value} format={view.format} label={t.yourTextInstead} />
       <div class="tools">
-        <Button kind="main" onClick={keepMine}>
+        <Button kind="main" onClick={() => onDraft({ view, step: "editing", base: entry })}>
           {t.editOnTop}
         </Button>
         <Button onClick={() => onDraft(undefined)}>{t.takeTheirs}</Button>
       </div>
-    </div>
+    </>
   );
 }

@@ -1,5 +1,5 @@
-// Display and edit formats for values. Every format saves what was typed, and only adds highlighting and validation.
-// JSON stored without white space is pretty-printed for reading and compacted again on saving.
+// Views of a value's bytes. Opening a view never changes the bytes. A view hides only what it can put back after an
+// edit: the carriage returns of a text in which every line has one, or the lack of white space in JSON.
 import { type ByteText, fromHex, fromText, toHex, toText } from "./bytes.ts";
 import { compactJson, findJsonError, prettyPrintJson } from "./json-layout.ts";
 
@@ -23,15 +23,18 @@ export function detectFormats(value: ByteText, key: string): readonly Format[] {
   return ["text", "json", "yaml", "hex"];
 }
 
-/** Control characters that do not occur in text would be lost in a text editor. */
+/** Such bytes are valid UTF-8, but rarely meant as text. */
 function hasControls(text: string): boolean {
   return /[^\P{Cc}\t\n\r]/u.test(text);
 }
 
-/** Converts a value to editable text and back. */
-interface EditedForm {
+export interface View {
+  readonly format: Exclude<Format, "kubernetes">;
+  /** How the text stands for bytes. It is fixed when the view opens, so that an edit cannot reinterpret the rest. */
+  readonly encoding: "hex" | "utf8" | "crlf" | "compactJson";
   readonly text: string;
-  readonly toValue: (text: string) => ByteText | undefined;
+  /** Undefined while the text is not valid hex. */
+  readonly value: ByteText | undefined;
 }
 
 /** Whether every line ends with "\r\n", in which case the "\r" can be hidden. */
@@ -39,22 +42,45 @@ function isWindowsText(text: string): boolean {
   return text.includes("\r\n") && !/(^|[^\r])\n|\r(?!\n)/.test(text);
 }
 
-export function editedForm(value: ByteText, format: Format): EditedForm {
-  if (format === "hex") return { text: toHex(value), toValue: fromHex };
-  const stored = toText(value) ?? "";
-  if (format === "json" && stored !== "" && findJsonError(stored) === undefined) {
-    if (compactJson(stored) === stored) {
-      return {
-        text: prettyPrintJson(stored),
-        toValue: (text) => fromText(findJsonError(text) === undefined ? compactJson(text) : text),
-      };
-    }
-  }
-  if (!isWindowsText(stored)) return { text: stored, toValue: fromText };
-  return { text: stored.replace(/\r\n/g, "\n"), toValue: (text) => fromText(text.replace(/\n/g, "\r\n")) };
+function isCompactJson(text: string): boolean {
+  return findJsonError(text) === undefined && compactJson(text) === text;
 }
 
-/** The most readable form of the value, for diffs. */
+/** Bytes that are not UTF-8 open as hex, whatever the format. */
+export function openView(value: ByteText, format: Format): View {
+  const text = toText(value);
+  if (text === undefined || format === "hex" || format === "kubernetes") {
+    return { format: "hex", encoding: "hex", text: toHex(value), value };
+  }
+  if (isWindowsText(text)) return { format, encoding: "crlf", text: text.replaceAll("\r\n", "\n"), value };
+  const pretty = format === "json" && isCompactJson(text) ? prettyPrintJson(text) : text;
+  return { format, encoding: pretty === text ? "utf8" : "compactJson", text: pretty, value };
+}
+
+const encoders: Readonly<Record<View["encoding"], (text: string) => ByteText | undefined>> = {
+  hex: fromHex,
+  utf8: fromText,
+  // A pasted line may have its carriage return already.
+  crlf: (text) => fromText(text.replace(/\r?\n/g, "\r\n")),
+  // In invalid JSON, white space cannot be told from content.
+  compactJson: (text) => fromText(findJsonError(text) === undefined ? compactJson(text) : text),
+};
+
+export function editView(view: View, text: string): View {
+  return { ...view, text, value: encoders[view.encoding](text) };
+}
+
+/** The most readable form of one value. Different values may look alike: see `comparableTexts`. */
 export function comparableText(value: ByteText, format: Format): string {
-  return editedForm(value, toText(value) === undefined ? "hex" : format).text;
+  return openView(value, format).text;
+}
+
+/** Two values in one notation, so that the texts differ if the bytes do. */
+export function comparableTexts(values: readonly [ByteText, ByteText], format: Format): readonly [string, string] {
+  const [before, after] = values.map(toText);
+  if (before === undefined || after === undefined || format === "hex" || format === "kubernetes") {
+    return [toHex(values[0]), toHex(values[1])];
+  }
+  const isCompact = format === "json" && [before, after].every((text) => text === "" || isCompactJson(text));
+  return isCompact ? [prettyPrintJson(before), prettyPrintJson(after)] : [before, after];
 }

@@ -1,5 +1,5 @@
 // Transactions that change keys only if they are unmodified since the user loaded them.
-import { type ByteText, toBase64 } from "./bytes.ts";
+import { type ByteText, isInRange, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
 import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, toEntry, toJsonRange } from "./kv.ts";
 
@@ -37,9 +37,38 @@ function toOperation(change: Change): object {
   return { request_put: change.seenRevision === 0n ? put : { ...put, ignore_lease: true } };
 }
 
+interface OwnWrite {
+  /** Whether it puts or deletes the key. */
+  readonly findEffect: (key: ByteText) => Change["kind"] | undefined;
+  /** The revision that it has created. Undefined if it has failed, or if its outcome is unknown. */
+  readonly revision: Promise<bigint | undefined>;
+}
+
+const writeListeners = new Set<(write: OwnWrite) => void>();
+
+/** Reports each write of this page when it starts. Returns a function that unsubscribes. */
+export function watchOwnWrites(listener: (write: OwnWrite) => void): () => void {
+  writeListeners.add(listener);
+  return () => writeListeners.delete(listener);
+}
+
+function write(
+  gateway: Gateway,
+  { findEffect, ...request }: Pick<OwnWrite, "findEffect"> & Readonly<Record<string, unknown>>,
+): Promise<JsonTxnResponse> {
+  const response = gateway.call<JsonTxnResponse>("kv/txn", request);
+  const revision = response.then(
+    ({ succeeded, header }) => (succeeded ? BigInt(header.revision ?? 0) : undefined),
+    () => undefined,
+  );
+  for (const listener of writeListeners) listener({ findEffect, revision });
+  return response;
+}
+
 /** Makes all changes, or none if any of the keys was changed since. */
 export async function change(gateway: Gateway, changes: readonly Change[]): Promise<Outcome> {
-  const response = await gateway.call<JsonTxnResponse>("kv/txn", {
+  const response = await write(gateway, {
+    findEffect: (key) => changes.find((change) => change.key === key)?.kind,
     compare: changes.map(({ key, seenRevision }) => ({
       key: toBase64(key),
       target: "MOD",
@@ -62,7 +91,8 @@ type RangeOutcome =
 export async function deleteRange(gateway: Gateway, range: KeyRange, seenRevision: bigint): Promise<RangeOutcome> {
   const json = toJsonRange(range);
   const unchanged = { target: "MOD", result: "LESS", mod_revision: String(seenRevision + 1n) };
-  const response = await gateway.call<JsonTxnResponse>("kv/txn", {
+  const response = await write(gateway, {
+    findEffect: (key) => (isInRange(key, range) ? "delete" : undefined),
     compare: [{ ...json, ...unchanged }],
     success: [{ request_delete_range: json }],
   });

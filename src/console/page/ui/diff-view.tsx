@@ -1,6 +1,23 @@
+import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
+import { type ByteText, fromText, noBytes } from "../model/bytes.ts";
 import { type DiffLine, diffLines, foldDiff } from "../model/diff.ts";
+import { showBytes } from "../model/escapes.ts";
+import { comparableTexts, type Format } from "../model/formats.ts";
 import { useApp } from "./app.ts";
+
+interface ValueDiffProps {
+  /** A missing value is shown as an empty one. */
+  readonly before: ByteText | undefined;
+  readonly after: ByteText | undefined;
+  readonly format: Format;
+  readonly label: string;
+}
+
+export function ValueDiff({ before = noBytes, after = noBytes, format, label }: ValueDiffProps) {
+  const texts = useMemo(() => comparableTexts([before, after], format), [before, after, format]);
+  return <DiffView before={texts[0]} after={texts[1]} label={label} />;
+}
 
 interface DiffViewProps {
   readonly before: string;
@@ -38,6 +55,19 @@ export function DiffView({ before, after, label }: DiffViewProps) {
   );
 }
 
+/** A change of a line end or a byte-order mark would otherwise look like no change. */
+function markInvisible(text: string): ComponentChildren {
+  return text.split(/((?:(?!\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])+)/u).map((part, at) =>
+    at % 2 === 0 ? (
+      part
+    ) : (
+      <span key={at} class="escape">
+        {showBytes(fromText(part))}
+      </span>
+    ),
+  );
+}
+
 function Line({ line: { kind, text } }: { readonly line: DiffLine }) {
   const { t } = useApp();
   const spoken = { same: "", added: t.addedLine, removed: t.removedLine }[kind];
@@ -47,7 +77,7 @@ function Line({ line: { kind, text } }: { readonly line: DiffLine }) {
         {signs[kind]}
       </span>
       {spoken !== "" && <span class="unseen">{spoken}</span>}
-      <span class="text">{text === "" ? "\u00a0" : text}</span>
+      <span class="text">{text === "" ? "\u00a0" : markInvisible(text)}</span>
     </div>
   );
 }

@@ -27,7 +27,7 @@ export const editing: typeof english = {
   invalidHex: "应为成对的十六进制数字（0 到 9，a 到 f）",
   syntaxError: (reason) => `可以保存，但是：${reason}`,
   notSavedChanged: "未写入：该键之后已被他人更改。",
-  changedMeanwhile: "您编辑期间，他人更改了此键。在您决定之前，不会覆盖任何内容。",
+  changedMeanwhile: "您编辑期间，他人更改了此键。尚未覆盖任何内容；检查更改时可对比两个版本。",
   deletedMeanwhile: "您编辑期间，他人删除了此键。您的文本仍在这里。",
   theirChange: "他人的更改",
   yourTextInstead: "您的文本现在会带来的更改",
@@ -65,7 +65,8 @@ export const editing: typeof english = {
   changed: "更改",
   deleted: "删除",
   showOlder: "显示更早的版本",
-  findEarlier: "查找删除之前的版本",
+  historySinceCreation: "以上是此键创建以来的全部版本。",
+  findEarlier: "检查它以前是否存在过",
   olderCompacted: "更早的版本已被压缩清除。",
   wholeHistory: "以上是保留的全部历史。",
   noHistory: "没有保留此键的任何版本。",
@@ -75,6 +76,9 @@ export const editing: typeof english = {
   changeOf: (revision) => `修订版本 ${revision} 的差异`,
   restoreVersion: "恢复此值",
   restored: "已恢复旧值。",
+  writersForRoot: "拥有 root 角色的用户还能看到更改者。",
+  auditLogMissing: (file) => `可能缺少部分更改者：审计日志 ${file} 不存在。`,
+  auditLogUnreadable: (file, code) => `可能缺少部分更改者：无法读取审计日志 ${file}（${code}）。`,
   writersElsewhere: "更改者记录在各成员的审计日志中：",
 
   // Bulk operations

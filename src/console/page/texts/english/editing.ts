@@ -28,7 +28,7 @@ export const editing = {
   syntaxError: (reason: string) => `Syntax error (you can still save): ${reason}`,
   notSavedChanged: "Not saved: the key has been modified since it was loaded.",
   changedMeanwhile:
-    "This key was modified while you were editing. Nothing has been overwritten; choose how to continue.",
+    "This key was modified while you were editing. Nothing has been overwritten; the review compares both versions.",
   deletedMeanwhile: "This key was deleted while you were editing. Your edits are kept.",
   theirChange: "Their change",
   yourTextInstead: "Your version compared with the current value",
@@ -49,7 +49,8 @@ export const editing = {
   changed: "changed",
   deleted: "deleted",
   showOlder: "Show older versions",
-  findEarlier: "Find versions before deletion",
+  historySinceCreation: "These are all versions since the key was created.",
+  findEarlier: "Check whether it existed before",
   olderCompacted: "Older versions have been compacted.",
   wholeHistory: "No older versions are retained.",
   noHistory: "No versions of this key are retained.",
@@ -59,6 +60,10 @@ export const editing = {
   changeOf: (revision: string) => `Diff at revision ${revision}`,
   restoreVersion: "Restore this value",
   restored: "Value restored.",
+  writersForRoot: "Users with the role root also see who made these changes.",
+  auditLogMissing: (file: string) => `Some authors may be missing: the audit log ${file} does not exist.`,
+  auditLogUnreadable: (file: string, code: string) =>
+    `Some authors may be missing: cannot read the audit log ${file} (${code}).`,
   writersElsewhere: "To see who made these changes, query the members' audit logs:",
 
   // Bulk operations
