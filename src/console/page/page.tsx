@@ -7,6 +7,7 @@ import { Account } from "./account.tsx";
 import { ChangesView } from "./changes/changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
 import { KeysView } from "./keys/keys-view.tsx";
+import { WithOwnAccount } from "./keys/writable.tsx";
 import { LeasesView } from "./leases/leases-view.tsx";
 import { isConnectionFailure, RejectedError } from "./model/gateway.ts";
 import { quoted } from "./model/shell.ts";
@@ -121,7 +122,11 @@ function CurrentView() {
   }, [t, view]);
   switch (view) {
     case "keys":
-      return <KeysView target={target} />;
+      return (
+        <WithOwnAccount>
+          <KeysView target={target} />
+        </WithOwnAccount>
+      );
     case "changes":
       return <ChangesView target={target} />;
     case "leases":

@@ -9,7 +9,7 @@ import { callApi, toBase64 } from "./served-page.ts";
 
 const shared = usePage({ prepare: addUsers });
 
-test("a reader logs in, sees only permitted keys, and cannot write", async () => {
+test("a reader logs in, sees only permitted keys, and is offered no change", async () => {
   const { page } = shared;
   await shared.open("/keys");
   await logIn(shared.page, "reader", "wrong");
@@ -19,8 +19,25 @@ test("a reader logs in, sees only permitted keys, and cannot write", async () =>
   await shared.item("/team/").click();
   await shared.item("a").click();
   assert.equal(await page.getByRole("treeitem", { name: "/secret" }).count(), 0);
+  await page.locator(".cm-content", { hasText: "1" }).waitFor();
+  for (const name of ["New key", "Edit", "Copy …", "Rename …", "Delete …"]) {
+    await shared.button(name).waitFor({ state: "detached" });
+  }
+});
+
+test("a user is offered the changes that the roles allow, and keeps a draft that is then denied", async () => {
+  const { page, member } = shared;
+  const root = { name: "root", password: "secret" };
+  const { token } = await callApi<{ token: string }>(member.endpoint, "auth/authenticate", root);
+  const key = toBase64("/team/a");
+  await callApi(member.endpoint, "auth/role/grant", { name: "team", perm: { permType: "WRITE", key } }, token);
+  await shared.open("/keys/prefix/%2Fteam%2F");
+  await shared.button("Import …").waitFor();
+  await shared.button("Delete …").waitFor({ state: "detached" });
+  await shared.open("/keys/key/%2Fteam%2Fa");
   await shared.button("Edit").click();
   await page.locator(".cm-content").fill("changed");
+  await callApi(member.endpoint, "auth/role/revoke", { role: "team", key }, token);
   await shared.button("Review change").click();
   await shared.button("Save").click();
   await page.getByText("Permission denied.").waitFor();

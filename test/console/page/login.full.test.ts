@@ -26,7 +26,7 @@ async function expectNoDraft(): Promise<void> {
   await shared.page.locator(".user", { hasText: "reader" }).waitFor();
   await shared.item("/team/").click();
   await shared.item("a").click();
-  await shared.button("Edit").waitFor();
+  await editor().waitFor();
   assert.equal(await editor().textContent(), "1");
 }
 

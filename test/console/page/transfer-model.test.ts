@@ -135,6 +135,14 @@ test("a rename keeps a source that was modified after the preview", async () => 
   assert.deepEqual(Object.fromEntries(await readPrefix(member.endpoint, "/")), { "/new/a": "1", "/old/a": "2" });
 });
 
+test("a rename does not bring back a key that was deleted after the preview", async () => {
+  await store(new Map(["/old/a", "/old/b"].map((key) => [key, "1"])));
+  const transfer = await planCopy(gateway, { range: toRange("/old/"), to: "/new/" as ByteText, isMove: true });
+  const afterPreview = (): Promise<void> => callApi(member.endpoint, "kv/deleterange", { key: toBase64("/old/a") });
+  await assert.rejects(run(transfer, { overwrites: false, afterPreview }), { reason: "sourceChanged" });
+  assert.deepEqual(Object.fromEntries(await readPrefix(member.endpoint, "/")), { "/old/b": "1" });
+});
+
 test("an import writes only below its destination, and is refused if a key lacks the prefix to replace", async () => {
   await fc.assert(
     fc.asyncProperty(keys, keys, name(1), name(2), fc.boolean(), async (stored, file, from, to, overwrites) => {

@@ -2,12 +2,12 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type ByteText, noBytes, prefixEnd } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";
-import { comparableText, detectFormats } from "../model/formats.ts";
+import { detectFormats } from "../model/formats.ts";
 import { isConnectionFailure } from "../model/gateway.ts";
 import { readRange } from "../model/kv.ts";
 import { type KeyEvent, watch } from "../model/watch.ts";
 import { useApp } from "../ui/app.ts";
-import { DiffView } from "../ui/diff-view.tsx";
+import { ValueDiff } from "../ui/diff-view.tsx";
 import { useLive } from "../ui/live.tsx";
 import { formatRoute, goTo, type Target } from "../ui/route.ts";
 import { Button, Failure, Field, Note } from "../ui/widgets.tsx";
@@ -165,7 +165,6 @@ function EventRows({ event: { kind, entry, previous }, time, isOpen, onToggle }:
   const { t, format } = useApp();
   const isNew = previous === undefined;
   const shownFormat = detectFormats((kind === "put" ? entry : previous)?.value ?? noBytes, entry.key)[0]!;
-  const text = (value: ByteText | undefined) => comparableText(value ?? noBytes, shownFormat);
   return (
     <>
       <tr>
@@ -187,9 +186,10 @@ function EventRows({ event: { kind, entry, previous }, time, isOpen, onToggle }:
       {isOpen && (
         <tr>
           <td colSpan={6}>
-            <DiffView
-              before={text(previous?.value)}
-              after={kind === "put" ? text(entry.value) : ""}
+            <ValueDiff
+              before={previous?.value}
+              after={kind === "put" ? entry.value : undefined}
+              format={shownFormat}
               label={t.difference}
             />
           </td>

@@ -15,6 +15,7 @@ import { ValueDiff } from "../ui/diff-view.tsx";
 import { Freshness, type Live, useLive } from "../ui/live.tsx";
 import { Button, Choice, describeError, Failure } from "../ui/widgets.tsx";
 import type { KeyState } from "./live-entry.ts";
+import { IfWritable } from "./writable.tsx";
 
 interface HistoryPaneProps {
   readonly name: ByteText;
@@ -208,9 +209,11 @@ function VersionPane({ name, version, previous, current }: VersionPaneProps) {
           ]}
         />
         {value !== undefined && current.entry?.value !== value && (
-          <Button onClick={restore} disabled={current.isSettling}>
-            {t.restoreVersion}
-          </Button>
+          <IfWritable range={{ key: name }}>
+            <Button onClick={restore} disabled={current.isSettling}>
+              {t.restoreVersion}
+            </Button>
+          </IfWritable>
         )}
       </div>
       <Failure error={error} />

@@ -7,12 +7,13 @@ import { leaseHex } from "../model/leases.ts";
 import { useApp } from "../ui/app.ts";
 import { Freshness } from "../ui/live.tsx";
 import { formatRoute } from "../ui/route.ts";
-import { Button, Choice, CopyButton } from "../ui/widgets.tsx";
+import { Choice, CopyButton } from "../ui/widgets.tsx";
 import { CopyDialog } from "./copy-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
 import { useDraft } from "./drafts.ts";
 import { HistoryPane } from "./history-pane.tsx";
 import { useLiveEntry } from "./live-entry.ts";
+import { RangeActions } from "./range-actions.tsx";
 import { ValuePane } from "./value-pane.tsx";
 
 interface KeyPaneProps {
@@ -55,13 +56,7 @@ export function KeyPane({ name }: KeyPaneProps) {
                 ["history", t.history],
               ]}
             />
-            {state.entry !== undefined && (
-              <>
-                <Button onClick={() => setDialog("copy")}>{t.copyDots}</Button>
-                <Button onClick={() => setDialog("move")}>{t.renameDots}</Button>
-                <Button onClick={() => setDialog("delete")}>{t.deleteDots}</Button>
-              </>
-            )}
+            {state.entry !== undefined && <RangeActions range={range} onChoose={setDialog} />}
           </div>
           {part === "history" ? (
             <HistoryPane name={name} current={state} />

@@ -14,6 +14,7 @@ import { useLiveTree } from "./live-tree.ts";
 import { NewKeyDialog } from "./new-key-dialog.tsx";
 import { PrefixPane } from "./prefix-pane.tsx";
 import { SearchPane } from "./search-pane.tsx";
+import { allKeys, IfWritable } from "./writable.tsx";
 
 /** A text with an invalid escape sequence stands for itself. */
 function toBytes(text: string): ByteText {
@@ -79,9 +80,11 @@ export function KeysView({ target }: { readonly target: Target | undefined }) {
             />
           </form>
           <div class="row-tools">
-            <Button kind="main" onClick={() => setCreating(true)}>
-              {t.newKey}
-            </Button>
+            <IfWritable range={allKeys} isPartEnough>
+              <Button kind="main" onClick={() => setCreating(true)}>
+                {t.newKey}
+              </Button>
+            </IfWritable>
             <Button onClick={() => live.refresh()} label={t.refreshKeys}>
               ↻
             </Button>

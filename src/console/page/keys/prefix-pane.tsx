@@ -12,7 +12,9 @@ import { CopyDialog } from "./copy-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
 import { ImportDialog } from "./import-dialog.tsx";
 import { NewKeyDialog } from "./new-key-dialog.tsx";
+import { RangeActions } from "./range-actions.tsx";
 import { RestoreDialog } from "./restore-dialog.tsx";
+import { IfWritable } from "./writable.tsx";
 
 interface PrefixPaneProps {
   readonly prefix: ByteText;
@@ -35,17 +37,19 @@ export function PrefixPane({ prefix }: PrefixPaneProps) {
       <Freshness of={counted} />
       {count !== undefined && <p class="facts">{t.keysBelow(count, format.number(count))}</p>}
       <div class="tools">
-        <Button kind="main" onClick={() => setDialog("new")}>
-          {t.newKeyHere}
-        </Button>
-        <Button onClick={() => setDialog("copy")}>{t.copyDots}</Button>
-        <Button onClick={() => setDialog("move")}>{t.renameDots}</Button>
-        <Button onClick={() => setDialog("delete")}>{t.deleteDots}</Button>
+        <IfWritable range={range} isPartEnough>
+          <Button kind="main" onClick={() => setDialog("new")}>
+            {t.newKeyHere}
+          </Button>
+        </IfWritable>
+        <RangeActions range={range} onChoose={setDialog} />
       </div>
       <div class="tools">
         <ExportButton prefix={prefix} />
-        <Button onClick={() => setDialog("import")}>{t.importDots}</Button>
-        <Button onClick={() => setDialog("restore")}>{t.restoreDots}</Button>
+        <IfWritable range={range} isPartEnough>
+          <Button onClick={() => setDialog("import")}>{t.importDots}</Button>
+          <Button onClick={() => setDialog("restore")}>{t.restoreDots}</Button>
+        </IfWritable>
         <a class="button plain" href={formatRoute("changes", { kind: "prefix", bytes: prefix })}>
           {t.watchChanges}
         </a>

@@ -12,6 +12,7 @@ import { Button, Choice, Failure, Note } from "../ui/widgets.tsx";
 import type { Draft } from "./drafts.ts";
 import { KubernetesValue } from "./kubernetes-value.tsx";
 import type { KeyState } from "./live-entry.ts";
+import { IfWritable } from "./writable.tsx";
 
 interface ValuePaneProps {
   readonly name: ByteText;
@@ -32,25 +33,21 @@ export function ValuePane({ name, state, draft, onDraft }: ValuePaneProps) {
   const view = useMemo(() => openView(value, format), [value, format]);
   if (draft !== undefined) return <DraftPane {...{ name, state, draft, onDraft }} />;
   if (state.isSettling) return null;
-  const edit = () => onDraft({ view, step: "editing", base: entry });
+  const editButton = (label: string) => (
+    <IfWritable range={{ key: name }}>
+      <Button kind="main" onClick={() => onDraft({ view, step: "editing", base: entry })}>
+        {label}
+      </Button>
+    </IfWritable>
+  );
   if (entry === undefined) {
-    return (
-      <div class="tools">
-        <Button kind="main" onClick={edit}>
-          {t.createKey}
-        </Button>
-      </div>
-    );
+    return <div class="tools">{editButton(t.createKey)}</div>;
   }
   return (
     <div class="value">
       <div class="tools">
         <FormatChoice formats={formats} format={format} onChange={setChosen} />
-        {format !== "kubernetes" && (
-          <Button kind="main" onClick={edit}>
-            {t.edit}
-          </Button>
-        )}
+        {format !== "kubernetes" && editButton(t.edit)}
       </div>
       {format === "kubernetes" ? (
         <KubernetesValue value={value} />

@@ -70,11 +70,6 @@ export function editView(view: View, text: string): View {
   return { ...view, text, value: encoders[view.encoding](text) };
 }
 
-/** The most readable form of one value. Different values may look alike: see `comparableTexts`. */
-export function comparableText(value: ByteText, format: Format): string {
-  return openView(value, format).text;
-}
-
 /** Two values in one notation, so that the texts differ if the bytes do. */
 export function comparableTexts(values: readonly [ByteText, ByteText], format: Format): readonly [string, string] {
   const [before, after] = values.map(toText);

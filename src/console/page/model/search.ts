@@ -1,4 +1,4 @@
-// Search for some bytes in all keys of a range, and in their values if wanted. It reads everything, page by page, and can
+// Searches all keys of a range for some bytes, and their values if wanted. It reads everything, page by page, and can
 // be stopped.
 import type { ByteText } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";

@@ -22,9 +22,9 @@ export interface Transfer {
   readonly moved?: CopyOptions;
 }
 
-/** The preview has found a key that makes the transfer impossible. Nothing has been written. */
+/** A key makes the transfer impossible. Nothing has been written. */
 export class TransferRefusedError extends Error {
-  readonly reason: "emptyKey" | "insideSource" | "outsidePrefix";
+  readonly reason: "emptyKey" | "insideSource" | "outsidePrefix" | "sourceChanged";
   readonly key: ByteText;
 
   constructor(reason: TransferRefusedError["reason"], key: ByteText) {
@@ -172,6 +172,9 @@ export async function* applyTransfer(
     yield { ...progress, written: atOnce.length / 2 };
     return;
   }
+  if (moved !== undefined && !(await hasSameCount(gateway, moved))) {
+    throw new TransferRefusedError("sourceChanged", moved.from);
+  }
   for await (const part of parts(pages(signal))) {
     for (let isWritten = false; !isWritten;) {
       signal.throwIfAborted();
@@ -192,9 +195,18 @@ export async function* applyTransfer(
   if (moved === undefined) return;
   signal.throwIfAborted();
   if (progress.kept > 0 || progress.conflicts.length > 0) yield { ...progress, sourceKept: "notAllCopied" };
-  else if ((await deleteRange(gateway, moved.range, moved.revision)).kind === "conflict") {
+  else if (
+    !(await hasSameCount(gateway, moved)) ||
+    (await deleteRange(gateway, moved.range, moved.revision)).kind === "conflict"
+  ) {
     yield { ...progress, sourceKept: "modified" };
   }
+}
+
+/** No comparison of revisions notices a deleted key, which a move would bring back under its new name. */
+async function hasSameCount(gateway: Gateway, { range, revision }: CopyOptions): Promise<boolean> {
+  const count = async (at?: bigint) => (await readRange(gateway, { ...range, revision: at, countOnly: true })).count;
+  return (await count(revision)) === (await count());
 }
 
 async function tryChanges(gateway: Gateway, changes: readonly Change[]): Promise<boolean> {

@@ -30,7 +30,7 @@ const signs = { same: " ", added: "+", removed: "−" } as const;
 /** Rows beyond this would make the page slow, and nobody reads them. */
 const linesMax = 5000;
 
-export function DiffView({ before, after, label }: DiffViewProps) {
+function DiffView({ before, after, label }: DiffViewProps) {
   const { t, format } = useApp();
   const parts = useMemo(() => foldDiff(diffLines(before, after)), [before, after]);
   const isSame = parts.every((part) => part.kind === "gap");

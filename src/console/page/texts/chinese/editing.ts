@@ -99,6 +99,7 @@ export const editing: typeof english = {
   newPrefix: "新前缀",
   transferRefused: {
     insideSource: (key) => `未重命名：新名称 ${key} 仍带有旧前缀。请先重命名为一个无关的前缀，再从那里重命名为此前缀。`,
+    sourceChanged: (key) => `未重命名：预览之后，${key} 处有键被添加或删除。请重新预览。`,
     emptyKey: (key) => `未写入：键 ${key} 的名称将为空。请选择其他前缀。`,
     outsidePrefix: (key) => `未写入：键 ${key} 不以要替换的前缀开头。请缩短该前缀。`,
   },

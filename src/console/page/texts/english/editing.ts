@@ -85,6 +85,8 @@ export const editing = {
   transferRefused: {
     insideSource: (key: string) =>
       `Nothing was renamed: the new name ${key} would still have the old prefix. Rename to an unrelated prefix first, and from there to this one.`,
+    sourceChanged: (key: string) =>
+      `Nothing was renamed: keys at ${key} were added or deleted after the preview. Preview again.`,
     emptyKey: (key: string) => `Nothing was written: the key ${key} would get an empty name. Choose another prefix.`,
     outsidePrefix: (key: string) =>
       `Nothing was written: the key ${key} does not start with the prefix to replace. Shorten that prefix.`,
