@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { makeSnapshotStub } from "../backup/testing/snapshot-stub.ts";
 import { examineBackups, findInstance } from "./examine-backups.ts";
 
 const now = new Date("2030-06-15T12:00:00Z");
@@ -13,9 +14,9 @@ async function place(t: TestContext): Promise<string> {
   return directory;
 }
 
-async function fileOf(directory: string, name: string, writtenAt: string): Promise<string> {
+async function fileOf(directory: string, name: string, writtenAt: string, content?: string | Buffer): Promise<string> {
   const path = join(directory, name);
-  await writeFile(path, "");
+  await writeFile(path, content ?? (name.endsWith(".db") ? makeSnapshotStub() : ""));
   await utimes(path, new Date(writtenAt), new Date(writtenAt));
   return path;
 }
@@ -54,6 +55,24 @@ test("a file that was never verified does not count, and does not hide the age o
   await fileOf(directory, "etcd-2030-06-15T000000Z-r2.unverified", "2030-06-15T00:00:00Z");
   await rm(other);
   assert.deepEqual(await codes(), ["backup-stale", "backup-unverified"]);
+});
+
+test("a truncated backup, or a file that only has the name of a snapshot, is not fine", async (t) => {
+  const directory = await place(t);
+  await fileOf(directory, "etcd-2030-06-15T000000Z-r2.db", "2030-06-15T00:00:00Z");
+  const name = "etcd-2030-06-15T010000Z-r3.db";
+  for (const bytes of [0, 63, 544, 1_024, 1_055]) {
+    const path = await fileOf(directory, name, "2030-06-15T01:00:00Z", makeSnapshotStub().subarray(0, bytes));
+    const reason = bytes < 64 ? "it is not a snapshot of etcd" : `it is truncated to ${bytes} of 1056 bytes`;
+    for (const given of [directory, path]) {
+      assert.equal(await describe(given, ""), `warning: the newest, ${path}, is not verified: ${reason}`);
+    }
+  }
+  await fileOf(directory, name, "2030-06-15T01:00:00Z");
+  await fileOf(directory, "README", "2030-06-15T02:00:00Z", "text");
+  assert.match(await describe(directory, ""), /^fine: .*-r3.db/);
+  await fileOf(directory, "nightly.db", "2030-06-15T03:00:00Z", "text".repeat(100));
+  assert.match(await describe(directory, ""), /^warning: .*nightly.db, is not verified: it is not a snapshot/);
 });
 
 test("a member should have backups, and has an hour for the first", async (t) => {

@@ -17,12 +17,12 @@ import {
   isVerified,
   listBackups,
   parseBackups,
-  readDoubt,
 } from "../backup/backup-directory.ts";
 import { findBackupConf, findBackupUnits, findDefaultDirectory } from "../backup/backup-service.ts";
 import { clockErrorMsMax } from "../backup/limits.ts";
 import { backupDirectoryDefault, backupVariable } from "../backup/settings.ts";
 import { describeUncopied, readCopyFailure } from "../backup/state-files.ts";
+import { type Doubt, findDoubt } from "../backup/verification.ts";
 import type { ConnectOptions } from "../connection.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { findHiddenUnits } from "../hidden-units.ts";
@@ -101,10 +101,12 @@ async function examinePath(
     findings.push(finding("backup-future", about, { path, takenAt: new Date(takenAtMs).toISOString(), unit }));
   }
   if (ageHours > ageHoursMax) findings.push(finding("backup-stale", about, { path, ageHours, unit }));
-  // Beside a recent backup, a snapshot of another tool does not matter.
-  const newest = verified !== undefined && findings.length === 0 ? files.find(({ isOwn }) => isOwn)! : files[0]!;
+  // Beside a recent backup, a complete snapshot of another tool does not matter, nor does a file such as a README.
+  const matters = ({ isOwn, path, doubt }: FoundFile): boolean =>
+    isOwn || (doubt?.kind === "damaged" && path.endsWith(".db"));
+  const newest = verified !== undefined && findings.length === 0 ? files.find(matters)! : files[0]!;
   if (newest.doubt !== undefined) {
-    findings.push(finding("backup-unverified", about, { path: newest.path, reason: newest.doubt, unit }));
+    findings.push(finding("backup-unverified", about, { path: newest.path, reason: newest.doubt.reason, unit }));
   }
   if (findings.length === 0) findings.push(finding("backup-recent", about, { path, ageHours }));
   const failure = await readCopyFailure(place);
@@ -128,7 +130,7 @@ interface FoundFile {
   /** Whether `etcdctl backup` has made it. */
   readonly isOwn: boolean;
   /** The reason why the backup is not verified. */
-  readonly doubt: string | undefined;
+  readonly doubt: Doubt | undefined;
 }
 
 /**
@@ -147,20 +149,27 @@ async function findNewest(path: string): Promise<FoundFile[]> {
     path: join(directory, backup.name),
     takenAtMs: (await describeBackup(directory, backup)).takenAtMs,
     isOwn: true,
-    doubt: await readDoubt(directory, backup),
+    doubt: await findDoubt(directory, backup),
   });
-  const describeOther = async (name: string): Promise<FoundFile> => ({
-    path: join(directory, name),
-    takenAtMs: (await stat(join(directory, name))).mtimeMs,
-    isOwn: false,
-    doubt: "etcdctl backup did not make it, so it has had no test restore",
-  });
-  const own = await Promise.all([backups[0] ?? [], backups.find(isVerified) ?? []].flat().map(describeOwn));
+  const own: FoundFile[] = [];
+  for (const backup of backups.filter((one, at) => at === 0 || isVerified(one))) {
+    const found = await describeOwn(backup);
+    if (own.length === 0 || found.doubt === undefined) own.push(found);
+    if (found.doubt === undefined) break;
+  }
   const others = await Promise.all(
-    snapshots.filter((name) => !backups.some((one) => one.name === name)).map(describeOther),
+    snapshots
+      .filter((name) => !backups.some((one) => one.name === name))
+      .map(async (name) => ({ name, takenAtMs: (await stat(join(directory, name))).mtimeMs })),
   );
   const [other] = others.sort((a, b) => b.takenAtMs - a.takenAtMs);
-  return other === undefined || other.takenAtMs <= (own[0]?.takenAtMs ?? 0) ? own : [other, ...own];
+  if (other === undefined || other.takenAtMs <= (own[0]?.takenAtMs ?? 0)) return own;
+  const { name, takenAtMs } = other;
+  // A file of another account must not hide the findings about the backups.
+  const doubt = await findDoubt(directory, name).catch(
+    (error): Doubt => ({ kind: "foreign", reason: errorMessage(error) }),
+  );
+  return [{ path: join(directory, name), takenAtMs, isOwn: false, doubt }, ...own];
 }
 
 /** Adds what follows from this machine's member: where its service keeps the backups, and that it should have some. */

@@ -77,7 +77,7 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
     assert.equal(none.exit, 1);
     const file = join(directory, "snapshot.db");
     await writeFile(file, "");
-    const unverified = `warning backups: the newest, ${file}, is not verified: etcdctl backup did not make it, so it has had no test restore`;
+    const unverified = `warning backups: the newest, ${file}, is not verified: it is not a snapshot of etcd`;
     assert.deepEqual(faults(await diagnose(cluster.endpoints, [`--backup=${directory}`])), [unverified]);
     const twoDaysAgo = new Date(Date.now() - 48 * hourMs);
     await utimes(file, twoDaysAgo, twoDaysAgo);
