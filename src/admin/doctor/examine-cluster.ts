@@ -50,10 +50,10 @@ function examineMembers({ members, servers }: ClusterFacts): Finding[] {
     findings.push(finding("member-unstarted", aboutCluster, { memberId: id.toString(16), peerUrls }));
   }
   const responding = servers.filter(({ status, failure }) => status !== undefined || needsLogin(failure)).length;
-  if (responding < members.length && responding === servers.length) {
-    findings.push(
-      finding("members-not-queried", aboutCluster, { skipped: members.length - responding, members: members.length }),
-    );
+  // A member that has never started has no endpoint to query.
+  const started = members.filter(({ name }) => name !== "").length;
+  if (responding < started && responding === servers.length) {
+    findings.push(finding("members-not-queried", aboutCluster, { skipped: started - responding, members: started }));
   }
   return findings;
 }

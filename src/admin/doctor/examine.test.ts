@@ -79,7 +79,6 @@ test("an even number of members, and a member that never started, cause warnings
   assert.deepEqual(issues(examineCluster(cluster({ members: members("a", "b", "c", "") }))), [
     "warning: 4 voting members tolerate 1 failure, no more than 3 would",
     "warning: member 4 () was added and never started",
-    "note: 1 of 4 members were not queried",
   ]);
 });
 

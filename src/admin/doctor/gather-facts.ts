@@ -2,6 +2,7 @@
 import { isDataProblem } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
+import { parseAlarm } from "../observe/alarms.ts";
 import { fetchHashes } from "../observe/hashes.ts";
 import { type ClusterFacts, type HashFacts, hasCondition, isMember, type ServerFacts } from "./facts.ts";
 import { type QueryDeps, queryServer, settle } from "./query-server.ts";
@@ -13,6 +14,8 @@ export interface GatherOptions extends QueryDeps {
   readonly endpoints: readonly string[];
   /** Whether to compare the members' hashes. They are always compared during a CORRUPT alarm. */
   readonly comparesHashes?: boolean;
+  /** Limits the URLs that are queried besides `endpoints`. */
+  readonly mayQuery?: (url: string) => boolean;
 }
 
 /**
@@ -27,14 +30,17 @@ export async function gatherFacts(options: GatherOptions): Promise<ClusterFacts>
   const query = (endpoints: readonly string[]) =>
     Promise.all(endpoints.map((endpoint) => queryServer(endpoint, { ...options, connect })));
   const servers = await query(options.endpoints);
-  let alarms = await fetchAlarms(servers, connect);
+  const { isPolled = false, mayQuery = () => true } = options;
+  const findAlarms = async () => (isPolled ? listReportedAlarms(servers) : fetchAlarms(servers, connect));
+  const listRest = () => listUnqueried(servers).filter(mayQuery);
+  let alarms = await findAlarms();
   const isCorrupt = () => alarms?.some(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT) === true;
   if (!servers.some(isWitness) || isCorrupt() || servers.some(({ conditions }) => conditions.some(isDataProblem))) {
     // This repeats because a newly queried member may list members that a partitioned member does not know.
-    for (let rest = listUnqueried(servers); rest.length > 0; rest = listUnqueried(servers)) {
+    for (let rest = listRest(); rest.length > 0; rest = listRest()) {
       servers.push(...(await query(rest)));
     }
-    alarms ??= await fetchAlarms(servers, connect);
+    alarms ??= await findAlarms();
   }
   const members = findMembers(servers);
   const hashes = options.comparesHashes || isCorrupt() ? await hashWitnesses(servers, connect) : undefined;
@@ -62,6 +68,11 @@ function listUnqueried(servers: readonly ServerFacts[]): string[] {
       ),
     );
   return [...new Set(urls)];
+}
+
+function listReportedAlarms(servers: readonly ServerFacts[]): ClusterFacts["alarms"] {
+  const status = servers.find((server) => isWitness(server) && server.status !== undefined)?.status;
+  return status?.errors.flatMap((error) => parseAlarm(error) ?? []);
 }
 
 async function fetchAlarms(servers: readonly ServerFacts[], connect: ConnectOptions): Promise<ClusterFacts["alarms"]> {

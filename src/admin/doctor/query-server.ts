@@ -10,7 +10,7 @@ import {
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withCaller } from "../connection.ts";
 import { fetchPage, type Page } from "../fetch-page.ts";
-import { fetchMembers, findReadError } from "../observe/members.ts";
+import { fetchMembers, findReadError, needsLogin } from "../observe/members.ts";
 import { parseMetrics } from "../server-metrics.ts";
 import type { ServerFacts } from "./facts.ts";
 
@@ -20,12 +20,14 @@ export interface QueryDeps {
   readonly connect: ConnectOptions;
   /** Returns the wall-clock time. */
   readonly now: () => Date;
+  /** Avoids calls that add an entry to the raft log, or that the audit log would show as rejected. */
+  readonly isPolled?: boolean;
 }
 
 type Get = (path: string) => Promise<Page>;
 
 /** @throws {AdminError} if the server rejects the credentials */
-export async function queryServer(endpoint: string, { connect, now }: QueryDeps): Promise<ServerFacts> {
+export async function queryServer(endpoint: string, { connect, now, isPolled }: QueryDeps): Promise<ServerFacts> {
   const { clientOptions, options } = connect;
   const get: Get = (path) =>
     fetchPage({ ...clientOptions, endpoints: [endpoint] }, { path, timeoutMs: options.timeoutMs || 5_000 });
@@ -35,7 +37,7 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
     tlsFailure = /(authentication handshake failed|error reading server preface): .*?(?="?$)/.exec(error.message)?.[0];
   };
   const [{ status, list, readFailure }, page, reported] = await Promise.all([
-    callServer(endpoint, { options, clientOptions: { ...clientOptions, onFailedAttempt } }),
+    callServer(endpoint, { options, clientOptions: { ...clientOptions, onFailedAttempt }, isPolled }),
     fetchMetrics(get, now),
     fetchConditions(get).catch(() => ({ conditions: [] }) as Reported),
   ]);
@@ -66,13 +68,23 @@ const credentialErrors: readonly number[] = [
   StatusCode.permissionDenied,
 ];
 
-function callServer(endpoint: string, connect: ConnectOptions) {
+function callServer(endpoint: string, { isPolled, ...connect }: ConnectOptions & { isPolled: boolean | undefined }) {
   const { options } = connect;
   return withCaller(connect, [endpoint], async (caller) => {
+    const calling = caller.unary(Status, etcdserverpb.StatusRequest.create(), options);
+    // A user may be denied every key, but not the member list. Its read is linearizable since etcd 3.5.
+    const findPolledError = async (): Promise<ClientError | undefined> => {
+      const { version } = await calling;
+      return findReadError(caller, { ...options, readsMembers: !version.startsWith("3.4.") });
+    };
     const [status, list, readError] = await Promise.all([
-      settle(caller.unary(Status, etcdserverpb.StatusRequest.create(), options)),
+      settle(calling),
       settle(fetchMembers(caller, options)),
-      findReadError(caller, options),
+      isPolled
+        ? findPolledError().catch((error: ClientError) =>
+            needsLogin(error.message) ? findReadError(caller, options) : error,
+          )
+        : findReadError(caller, options),
     ]);
     return { status, list, readFailure: readError && formatUpstreamError(readError) };
   }).catch((error: Error) => {

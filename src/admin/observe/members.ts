@@ -27,9 +27,13 @@ export function needsLogin(message = ""): boolean {
 }
 
 /** Returns the error of a linearizable read, or undefined if the member has a quorum and has caught up. */
-export async function findReadError(caller: UnaryCaller, options: CallOptions): Promise<ClientError | undefined> {
+export async function findReadError(
+  caller: UnaryCaller,
+  { readsMembers = false, ...options }: CallOptions & { readonly readsMembers?: boolean },
+): Promise<ClientError | undefined> {
   try {
-    await caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options);
+    if (readsMembers) await fetchMembers(caller, { ...options, linearizable: true });
+    else await caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options);
     return undefined;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
