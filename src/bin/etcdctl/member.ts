@@ -1,3 +1,4 @@
+import { listMemberSettings } from "../../admin/cluster/member-settings.ts";
 import { includesUrl, parseUrl } from "../../platform/address/index.ts";
 import { errorMessage, etcdError, goJsonString, goJsonStrings } from "../../platform/base/index.ts";
 import {
@@ -84,17 +85,11 @@ interface Added {
 
 /** The settings to start the new member with. */
 function settingLines(text: TextOutput, name: string, { peerUrls, response }: Added): void {
-  const cluster = response.members.flatMap((member) =>
-    member.peerUrls.map((url) => {
-      const called = member.id === response.member?.id ? name : member.name;
-      return `${called}=${url}`;
-    }),
-  );
+  const members = response.members.map((member) => (member.id === response.member?.id ? { ...member, name } : member));
   text.line();
-  text.line(`ETCD_NAME=${goQuoteText(name)}`);
-  text.line(`ETCD_INITIAL_CLUSTER=${goQuoteText(cluster.join(","))}`);
-  text.line(`ETCD_INITIAL_ADVERTISE_PEER_URLS=${goQuoteText(peerUrls.join(","))}`);
-  text.line('ETCD_INITIAL_CLUSTER_STATE="existing"');
+  for (const [variable, value] of listMemberSettings({ name, peerUrls }, members)) {
+    text.line(`${variable}=${goQuoteText(value)}`);
+  }
 }
 
 export async function removeMember(invocation: CliInvocation): Promise<void> {
