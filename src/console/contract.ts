@@ -41,22 +41,12 @@ export interface ConsoleError {
 }
 
 /** Queries that a host may not support. */
-export type ConsoleQuery =
-  | "members"
-  | "proxies"
-  | "doctor"
-  | "certificates"
-  | "backups"
-  | "writers"
-  /** api/member/<id>/ for other members than the one that serves the page. */
-  | "otherMembers";
+export type ConsoleQuery = "members" | "proxies" | "doctor" | "certificates" | "backups" | "writers";
 
 export interface ConsoleHost {
   readonly servedBy: "member" | "etcdctl";
   /** Version of the program that serves the page. */
   readonly version: string;
-  /** ID of the serving member; absent in etcdctl. */
-  readonly memberId?: string;
   /** The cluster has users, and calls without a token have no user: the page asks for a name and a password. */
   readonly needsLogin: boolean;
   /** The user for calls without a token, if etcdctl has one. */
@@ -131,6 +121,21 @@ export interface ConsoleMembers {
   /** Absent if no leader is known. */
   readonly leaderId?: string;
   readonly members: readonly ConsoleMember[];
+  /** The alarms that any member reports. */
+  readonly alarms: readonly ConsoleAlarm[];
+  /** Whether the caller has the role root, or authentication is disabled. */
+  readonly mayAdminister: boolean;
+  /**
+   * In a member's console, api/member/<id>/ works only for this ID. Behind a proxy, it can change at any time. It is
+   * absent in etcdctl, which calls every member.
+   */
+  readonly servingId?: string;
+}
+
+export interface ConsoleAlarm {
+  /** "0" for the whole cluster. */
+  readonly memberId: string;
+  readonly name: "NOSPACE" | "CORRUPT";
 }
 
 export interface ConsoleMember {
@@ -142,8 +147,10 @@ export interface ConsoleMember {
   readonly isLearner: boolean;
   /** Absent if the member could not be queried. */
   readonly status?: ConsoleMemberStatus;
-  /** Why there is no status. */
+  /** Why the query has failed. */
   readonly failure?: string;
+  /** Why it was not queried: its client URLs would expose the credentials, or they lead to another server. */
+  readonly unqueried?: "unprotected" | "foreign";
   /** Absent if its metrics cannot be read. */
   readonly counters?: ConsoleCounters;
 }
@@ -176,13 +183,15 @@ export interface ConsoleMemberStatus {
   readonly storeBytesInUse: number;
   /** The backend quota. It is absent if the member's status has none, as before etcd 3.6. */
   readonly quotaBytes?: number;
-  /** What the member itself reports as wrong, such as an alarm. */
+  /** What the member itself reports as wrong, other than alarms. */
   readonly errors: readonly string[];
 }
 
 export interface ConsoleFindings {
   /** The findings, most severe first. */
   readonly findings: readonly ConsoleFinding[];
+  /** False if the caller may not see the backups. */
+  readonly hasCheckedBackups: boolean;
 }
 
 /** A finding of `etcdctl doctor`. */
@@ -221,14 +230,23 @@ export interface ConsoleCertificate {
 export interface ConsoleBackups {
   /** Where the backups are stored. */
   readonly place: string;
-  /** The backups, newest first. */
+  /** The flag or variable that selects the place. */
+  readonly setting: string;
+  /** The newest backups, newest first. */
   readonly backups: readonly ConsoleBackup[];
+  /** The number of all backups. */
+  readonly count: number;
 }
 
 export interface ConsoleBackup {
   readonly name: string;
   readonly takenAt: string;
   readonly bytes: number;
+  /**
+   * A verified backup has passed its test restore, has the hash of a majority, and is still complete. An unconfirmed
+   * one lacks that majority, and a foreign one was made by another tool.
+   */
+  readonly verification: "verified" | "unconfirmed" | "foreign" | "damaged" | "unreadable";
   /** Absent if the name does not include it. */
   readonly revision?: string;
 }

@@ -8,6 +8,7 @@ export {
   type Visitor,
   withSecurityHeaders,
 } from "./backend/console-handler.ts";
+export { isProtectedEnough } from "./backend/endpoint-protection.ts";
 export { callGateway } from "./backend/gateway-calls.ts";
 export { listLeases } from "./backend/leases.ts";
 export { PageFiles, pageHeaders } from "./backend/page-files.ts";

@@ -2,11 +2,12 @@
 
 import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { isSnapshotName, newestFirst, parseBackupName } from "../../admin/backup/backup-directory.ts";
+import { type Backup, isSnapshotName, newestFirst, parseBackups } from "../../admin/backup/backup-directory.ts";
 import { backupDirectoryDefault, backupVariable } from "../../admin/backup/settings.ts";
+import { findDoubt } from "../../admin/backup/verification.ts";
 import { diagnose } from "../../admin/doctor/doctor.ts";
 import type { TlsOptions } from "../../client/light/index.ts";
-import type { Finding } from "../../platform/base/index.ts";
+import { errorMessage, type Finding } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import type { ConsoleBackup, ConsoleBackups } from "../contract.ts";
 
@@ -36,6 +37,7 @@ export async function runDoctor({
     },
     endpoints,
     now: () => new Date(),
+    isPolled: true,
     backups: backupDirectory === undefined ? undefined : { path: "", serviceDirectory: backupDirectory, setting },
   });
 }
@@ -53,45 +55,46 @@ export function findBackupDirectory(dataDir: string, env: Readonly<Record<string
   return env[backupVariableName] || join(dirname(backupDirectoryDefault), name);
 }
 
-/** Maximum number of backups shown, newest first. */
-const shownMax = 1_000;
+/** Only this many backups are opened and shown, newest first. */
+const shownMax = 20;
 
 /**
  * Lists the backups in a directory, made by any tool.
- * @param options.setting the directory's setting, for errors
+ * @param setting - the directory's setting
  * @throws {StatusError}
  */
-export async function listBackups(place: string, { setting = "--backup" } = {}): Promise<ConsoleBackups> {
-  const entries = await readdir(place, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
-    const text =
-      error.code === "ENOENT"
-        ? `No backups yet in ${place}. Enable them with "systemctl enable --now etcd-backup.timer", or set another directory with ${setting}`
-        : `cannot list backups: ${error.message}; set another directory with ${setting}`;
-    throw new StatusError(StatusCode.notFound, text);
-  });
-  const files = entries.filter((entry) => entry.isFile() && isSnapshotName(entry.name));
-  const backups = await Promise.all(files.map(({ name }) => describe(place, name)));
-  const newest = newestFirst(backups.filter((backup) => backup !== undefined));
-  return { place, backups: newest.slice(0, shownMax).map(shown) };
+export async function listBackups(place: string, setting: string): Promise<ConsoleBackups> {
+  try {
+    const entries = (await unlessMissing(readdir(place, { withFileTypes: true }))) ?? [];
+    const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name);
+    const own = new Map(parseBackups(names).map((backup) => [backup.name, backup]));
+    const dated = names.filter(isSnapshotName).map((name) => own.get(name) ?? unlessMissing(dateForeign(place, name)));
+    const all = newestFirst((await Promise.all(dated)).filter((backup) => backup !== undefined));
+    const shown = all.slice(0, shownMax).map((backup) => unlessMissing(describe(place, backup, own)));
+    const backups = (await Promise.all(shown)).filter((backup) => backup !== undefined);
+    return { place, setting, backups, count: all.length };
+  } catch (error) {
+    const text = `cannot list backups: ${errorMessage(error)}; set another directory with ${setting}`;
+    throw new StatusError(StatusCode.failedPrecondition, text);
+  }
 }
 
-interface BackupFile {
-  readonly name: string;
-  readonly bytes: number;
-  readonly takenAtMs: number;
-  /** 0 if the file name has no revision. */
-  readonly revision: number;
+/** The directory is missing before the first backup, and the retention may remove a file at any time. */
+function unlessMissing<T>(work: Promise<T>): Promise<T | undefined> {
+  return work.catch((error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? undefined : Promise.reject(error)));
 }
 
-/** Returns a backup's size, time and revision, or undefined if the file has been removed in the meantime. */
-async function describe(place: string, name: string): Promise<BackupFile | undefined> {
-  const facts = await stat(join(place, name)).catch(() => undefined);
-  if (facts === undefined) return undefined;
-  const { takenAtMs, revision } = parseBackupName(name) ?? { takenAtMs: facts.mtimeMs, revision: 0 };
-  return { name, bytes: facts.size, takenAtMs, revision };
+async function dateForeign(place: string, name: string): Promise<Backup> {
+  return { name, takenAtMs: (await stat(join(place, name))).mtimeMs, revision: 0 };
 }
 
-function shown({ name, bytes, takenAtMs, revision }: BackupFile): ConsoleBackup {
+async function describe(place: string, backup: Backup, own: ReadonlyMap<string, Backup>): Promise<ConsoleBackup> {
+  const { name, takenAtMs, revision } = backup;
+  const { size: bytes } = await stat(join(place, name));
+  const verification = await findDoubt(place, own.get(name) ?? name).then(
+    (doubt) => doubt?.kind ?? ("verified" as const),
+    () => "unreadable" as const,
+  );
   const takenAt = new Date(takenAtMs).toISOString();
-  return { name, bytes, takenAt, ...(revision > 0 && { revision: String(revision) }) };
+  return { name, bytes, takenAt, verification, ...(revision > 0 && { revision: String(revision) }) };
 }

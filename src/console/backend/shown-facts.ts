@@ -1,11 +1,19 @@
 // Converts members and certificates to the types in contract.ts, for a member's console and for `etcdctl console`.
-import type { etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { ConsoleCertificate, ConsoleCounters, ConsoleMemberStatus, ConsoleMembers } from "../contract.ts";
+import { parseAlarm } from "../../admin/observe/alarms.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import type {
+  ConsoleAlarm,
+  ConsoleCertificate,
+  ConsoleCounters,
+  ConsoleMember,
+  ConsoleMemberStatus,
+  ConsoleMembers,
+} from "../contract.ts";
 
 type StatusResponse = etcdserverpb.StatusResponse;
 
 /** A member and its reported status. */
-export interface QueriedMember {
+export interface QueriedMember extends Pick<ConsoleMember, "unqueried"> {
   readonly member: etcdserverpb.Member;
   readonly status?: StatusResponse;
   /** Why there is no status. */
@@ -17,7 +25,7 @@ export interface QueriedMember {
  * Builds the member list for the page. Members may disagree about the leader briefly or during a partition, so the
  * leader is taken from the status with the highest term.
  */
-export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMembers {
+export function toConsoleMembers(queried: readonly QueriedMember[]): Omit<ConsoleMembers, "mayAdminister"> {
   const statuses = queried.flatMap(({ status }) => status ?? []);
   const newestIndex = Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex)));
   const newest = statuses
@@ -28,7 +36,8 @@ export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMemb
     );
   return {
     ...(newest !== undefined && { leaderId: String(newest.leader) }),
-    members: queried.map(({ member, status, failure, counters }) => {
+    alarms: listAlarms(statuses),
+    members: queried.map(({ member, status, failure, unqueried, counters }) => {
       const { id, name, peerUrls, clientUrls, isLearner } = member;
       const isLeader = id === newest?.leader;
       return {
@@ -39,10 +48,24 @@ export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMemb
         isLearner,
         ...(status !== undefined && { status: toConsoleStatus(status, { isLeader, newestIndex }) }),
         ...(failure !== undefined && { failure }),
+        ...(unqueried !== undefined && { unqueried }),
         ...(counters !== undefined && { counters }),
       };
     }),
   };
+}
+
+/** Every member reports the alarms of the cluster. One with a full disk adds an alarm that only it has. */
+function listAlarms(statuses: readonly StatusResponse[]): ConsoleAlarm[] {
+  const alarms = statuses
+    .flatMap(({ errors }) => errors.flatMap((error) => parseAlarm(error) ?? []))
+    .map(
+      ({ memberId, alarm }): ConsoleAlarm => ({
+        memberId: String(memberId),
+        name: alarm === etcdserverpb.AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT",
+      }),
+    );
+  return [...new Map(alarms.map((alarm) => [`${alarm.name} ${alarm.memberId}`, alarm])).values()];
 }
 
 interface ClusterFacts {
@@ -65,7 +88,7 @@ function toConsoleStatus(status: StatusResponse, { isLeader, newestIndex }: Clus
     storeBytes: Number(status.dbSize),
     storeBytesInUse: Number(status.dbSizeInUse),
     ...(Number(dbSizeQuota) > 0 && { quotaBytes: Number(dbSizeQuota) }),
-    errors: status.errors,
+    errors: status.errors.filter((error) => parseAlarm(error) === undefined),
   };
 }
 

@@ -45,8 +45,8 @@ test("backups and writers are shown, and a browser opens, while no member respon
   assert.deepEqual(
     shown.backups.filter(({ name }) => name !== "xdg-open"),
     [
-      { name: backups[1], takenAt: "2030-06-16T02:15:03.000Z", bytes: 5, revision: "48300" },
-      { name: backups[0], takenAt: "2030-06-15T02:15:03.000Z", bytes: 5, revision: "48211" },
+      { name: backups[1], takenAt: "2030-06-16T02:15:03.000Z", bytes: 5, verification: "damaged", revision: "48300" },
+      { name: backups[0], takenAt: "2030-06-15T02:15:03.000Z", bytes: 5, verification: "damaged", revision: "48211" },
     ],
   );
   const changes = ["812", "813"].map((revision) => ({ revision, type: "PUT" }));

@@ -51,14 +51,14 @@ test("it serves the page, which may load nothing from elsewhere", async () => {
 test("a member serves its own data", async () => {
   const host = await page.json<ConsoleHost>("api/host");
   assert.equal(host.servedBy, "member");
-  const { members } = await page.json<ConsoleMembers>("api/members");
+  const { members, servingId } = await page.json<ConsoleMembers>("api/members");
   assert.deepEqual(
     members.map(({ id, status }) => [id, status?.isLeader]),
-    [[host.memberId, true]],
+    [[servingId, true]],
   );
-  const status = `api/member/${host.memberId}/maintenance/status`;
-  assert.equal((await page.json(status, { body: {} })).leader, host.memberId);
-  assert.deepEqual(Object.keys(host.unanswered), ["otherMembers"]);
+  const status = `api/member/${servingId}/maintenance/status`;
+  assert.equal((await page.json(status, { body: {} })).leader, servingId);
+  assert.deepEqual(Object.keys(host.unanswered), []);
   const foreign = await page.request("api/host", { headers: { Origin: "http://elsewhere.example" } });
   assert.equal(foreign.status, 403);
 });

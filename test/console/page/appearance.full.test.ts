@@ -89,6 +89,19 @@ test("on a narrow screen the key pane replaces the tree, and a link leads back",
   assert.deepEqual(shared.pageErrors, []);
 });
 
+test("at a phone's width every tab is shown in full, and the cluster view fits", async () => {
+  const { page } = shared;
+  for (const width of [320, 390]) {
+    await page.setViewportSize({ width, height: 800 });
+    await shared.open("/cluster");
+    await page.getByText("No alarms.").waitFor();
+    for (const selector of [".top nav", "main", "html"]) {
+      const overhang = await page.locator(selector).evaluate((element) => element.scrollWidth - element.clientWidth);
+      assert.equal(overhang, 0, `${selector} at ${width}`);
+    }
+  }
+});
+
 test("a member serves the same page, with live updates", async () => {
   const { page, member } = shared;
   await page.setViewportSize({ width: 1280, height: 800 });

@@ -43,6 +43,28 @@ test("a deleted key shows its history", async () => {
   assert.equal(await versions.count(), 3);
 });
 
+test("leases and locks are shown", async () => {
+  const { page, member } = shared;
+  await callApi(member.endpoint, "lease/grant", { ID: 0xabc, TTL: 600 });
+  await callApi(member.endpoint, "kv/put", { key: toBase64("/lock/abc"), lease: 0xabc });
+  await shared.open("/leases");
+  await page.getByRole("row", { name: /abc.*\/lock\/abc/ }).waitFor();
+  await page.locator(".card", { hasText: "/lock" }).waitFor();
+});
+
+test("the cluster view shows the member and its findings, and compacts the history", async () => {
+  const { page, member } = shared;
+  await shared.open("/cluster");
+  await page.getByRole("row", { name: /default.*leader.*\d\.\d+\.\d+/ }).waitFor();
+  await page.locator(".health .badge", { hasText: /^healthy$/ }).waitFor();
+  await page.getByText("No alarms.").waitFor();
+  await page.getByText("only one member: if it fails").waitFor();
+  await shared.button("Compact …").click();
+  await shared.button("Compact").click();
+  await shared.notice("Done: Compact the history").waitFor();
+  await assert.rejects(callApi(member.endpoint, "kv/range", { key: toBase64("/past"), revision: 2 }), /compacted/);
+});
+
 test("authentication is enabled with a new user root, who then logs in", async () => {
   const { page } = shared;
   await shared.open("/access");

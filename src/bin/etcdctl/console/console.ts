@@ -66,6 +66,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const hostNames = flags.list("host-names").map((name) => name.toLowerCase());
   const server = await orCliError(() => serveCluster({ api, gateway, hostNames, password, clock, logger }));
   serve(server);
+  void api.findMembers();
   // Only a generated password is printed.
   const shown = flags.text("password-file") === "" ? password : undefined;
   const link = formatLink(listener.url, { password: shown, name: hostNames[0] });

@@ -1,20 +1,14 @@
-// Cluster operations: the API calls and equivalent commands.
-import type { ConsoleMember } from "../../contract.ts";
-import type { Gateway } from "../model/gateway.ts";
+// Cluster operations: where each can work, its API calls, and its equivalent command.
+import type { ConsoleMember, ConsoleMembers } from "../../contract.ts";
+import { RejectedError } from "../model/gateway.ts";
 import { quoted } from "../model/shell.ts";
 import type { Texts } from "../texts/english.ts";
 import type { Action } from "../ui/action-dialog.tsx";
 
-interface Alarm {
-  readonly memberId: string;
-  readonly name: string;
-}
-
-export interface ActionContext {
+export interface ActionContext extends ConsoleMembers {
   readonly t: Texts;
   /** The command prefix. */
   readonly command: string;
-  readonly members: readonly ConsoleMember[];
 }
 
 /** The ID in etcdctl's format. */
@@ -33,25 +27,43 @@ function commandAt(command: string, { clientUrls }: ConsoleMember): string {
   return `${bare} ${endpoints}`;
 }
 
-/** The number of voting members. */
-function voters(members: readonly ConsoleMember[]): number {
-  return members.filter(({ isLearner }) => !isLearner).length;
+/** Whether the user can change the cluster now. */
+export function canChange({ mayAdminister, leaderId }: ActionContext): boolean {
+  return mayAdminister && leaderId !== undefined;
 }
 
-export function moveLeader(member: ConsoleMember, { t, command, members }: ActionContext): Action {
+/** Whether the user can have this very member do something. */
+function canCall({ id, status }: ConsoleMember, { mayAdminister, servingId = id }: ActionContext): boolean {
+  return mayAdminister && status !== undefined && id === servingId;
+}
+
+/** The cluster rejects most changes of its members while a voter is down. */
+export function warnOfSilentVoters({ t, members }: ActionContext): string | undefined {
+  const silent = members.filter(({ isLearner, status, unqueried }) => !isLearner && !status && !unqueried);
+  return silent.length === 0 ? undefined : t.silentVoters(silent.map(memberName).join(", "));
+}
+
+/** Returns undefined if the action cannot work for this member now. */
+type MemberAction = (member: ConsoleMember, context: ActionContext) => Action | undefined;
+
+const moveLeader: MemberAction = (member, context) => {
+  const { t, command, members } = context;
   const leader = members.find(({ status }) => status?.isLeader);
+  if (leader === undefined || !canCall(leader, context)) return undefined;
+  if (member === leader || member.isLearner || member.status === undefined) return undefined;
   return {
     title: t.moveLeaderTitle(memberName(member)),
     explanation: t.moveLeaderHint,
     label: t.moveLeader,
-    command: `${leader === undefined ? command : commandAt(command, leader)} move-leader ${memberHex(member.id)}`,
+    command: `${commandAt(command, leader)} move-leader ${memberHex(member.id)}`,
     isDangerous: false,
-    run: (gateway) =>
-      gateway.callHost(`member/${leader?.id ?? member.id}/maintenance/transfer-leadership`, { targetID: member.id }),
+    run: (gateway) => gateway.callHost(`member/${leader.id}/maintenance/transfer-leadership`, { targetID: member.id }),
   };
-}
+};
 
-export function promote(member: ConsoleMember, { t, command }: ActionContext): Action {
+const promote: MemberAction = (member, context) => {
+  const { t, command } = context;
+  if (!canChange(context) || !member.isLearner || member.status === undefined) return undefined;
   return {
     title: t.promoteTitle(memberName(member)),
     explanation: t.promoteHint,
@@ -60,21 +72,28 @@ export function promote(member: ConsoleMember, { t, command }: ActionContext): A
     isDangerous: false,
     run: (gateway) => gateway.call("cluster/member/promote", { ID: member.id }),
   };
-}
+};
 
-export function remove(member: ConsoleMember, { t, command, members }: ActionContext): Action {
-  const left = voters(members) - (member.isLearner ? 0 : 1);
+const remove: MemberAction = (member, context) => {
+  const { t, command, members } = context;
+  const left = members.filter((other) => other !== member && !other.isLearner).length;
+  if (!canChange(context) || left === 0) return undefined;
+  const isLiveVoter = !member.isLearner && member.status !== undefined;
   return {
     title: t.removeTitle(memberName(member)),
-    explanation: t.removeHint(String(left), String(Math.max(0, Math.ceil(left / 2) - 1))),
+    explanation: t.removeHint(String(left), String(Math.ceil(left / 2) - 1)),
+    warning: isLiveVoter ? warnOfSilentVoters(context) : undefined,
     label: t.remove,
     command: `${command} member remove ${memberHex(member.id)}`,
     isDangerous: true,
     run: (gateway) => gateway.call("cluster/member/remove", { ID: member.id }),
   };
-}
+};
 
-export function defragment(member: ConsoleMember, { t, command }: ActionContext): Action {
+const defragment: MemberAction = (member, context) => {
+  const { t, command } = context;
+  // A learner serves only reads and its status.
+  if (!canCall(member, context) || member.isLearner) return undefined;
   return {
     title: t.defragmentTitle(memberName(member)),
     explanation: t.defragmentHint,
@@ -83,9 +102,28 @@ export function defragment(member: ConsoleMember, { t, command }: ActionContext)
     isDangerous: false,
     run: (gateway) => gateway.callHost(`member/${member.id}/maintenance/defragment`, {}),
   };
+};
+
+/** In the order of their buttons. */
+export const memberActions = { promote, moveLeader, defragment, remove } as const;
+
+export function compact(revision: string, { t, command }: ActionContext): Action {
+  return {
+    title: t.compactTitle,
+    explanation: t.compactHint,
+    warning: t.compactWarning,
+    label: t.compact,
+    command: `${command} compaction --physical ${quoted(revision)}`,
+    isDangerous: true,
+    run: (gateway) =>
+      gateway.call("kv/compaction", { revision, physical: true }).catch((error: unknown) => {
+        // The history is gone already, which is the wanted result.
+        if (!(error instanceof RejectedError && error.message.includes("has been compacted"))) throw error;
+      }),
+  };
 }
 
-export function disarm(alarms: readonly Alarm[], { t, command }: ActionContext): Action {
+export function disarm({ t, command, alarms }: ActionContext): Action {
   return {
     title: t.disarmTitle,
     explanation: t.disarmHint,
@@ -94,32 +132,8 @@ export function disarm(alarms: readonly Alarm[], { t, command }: ActionContext):
     isDangerous: false,
     run: async (gateway) => {
       for (const { memberId, name } of alarms) {
-        const request = { action: "DEACTIVATE", memberID: memberId, alarm: name };
-        await gateway.call("maintenance/alarm", request);
+        await gateway.call("maintenance/alarm", { action: "DEACTIVATE", memberID: memberId, alarm: name });
       }
     },
   };
-}
-
-interface NewMember {
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-  readonly isLearner: boolean;
-}
-
-export function addCommand({ name, peerUrls, isLearner }: NewMember, command: string): string {
-  const urls = `--peer-urls=${quoted(peerUrls.join(","))}`;
-  return `${command} member add ${quoted(name || "NAME")} ${urls}${isLearner ? " --learner" : ""}`;
-}
-
-export async function addMember(gateway: Gateway, member: NewMember): Promise<void> {
-  const { peerUrls: peerURLs, isLearner } = member;
-  await gateway.call("cluster/member/add", { peerURLs, isLearner });
-}
-
-export async function readAlarms(gateway: Gateway): Promise<readonly Alarm[]> {
-  const { alarms = [] } = await gateway.call<{ alarms?: { memberID?: string; alarm: string }[] }>("maintenance/alarm", {
-    action: "GET",
-  });
-  return alarms.map(({ memberID = "0", alarm }) => ({ memberId: memberID, name: alarm }));
 }

@@ -1,53 +1,63 @@
 // Cluster status and maintenance operations.
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { ConsoleMember, ConsoleMembers } from "../../contract.ts";
-import { type Action, ActionDialog } from "../ui/action-dialog.tsx";
 import { useApp } from "../ui/app.ts";
 import { Freshness, useLive } from "../ui/live.tsx";
 import { Button, Note } from "../ui/widgets.tsx";
-import {
-  type ActionContext,
-  defragment,
-  disarm,
-  memberHex,
-  memberName,
-  moveLeader,
-  promote,
-  readAlarms,
-  remove,
-} from "./actions.ts";
-import { AddMemberDialog } from "./add-member-dialog.tsx";
+import { type ActionContext, canChange, memberActions, memberHex, memberName } from "./actions.ts";
 import { Charts } from "./charts.tsx";
+import { ClusterDialog, type DialogName } from "./dialogs.tsx";
 import { Backups, Certificates, Findings, Proxies } from "./reports.tsx";
+
+/** Keeps only the list. An old state, such as "leader", would mislead, and no action may be based on it. */
+function withoutState(last: ConsoleMembers | undefined): ConsoleMembers {
+  const members = (last?.members ?? []).map(({ status: _, ...member }) => member);
+  return { members, alarms: [], mayAdminister: last?.mayAdminister ?? true };
+}
+
+/** The reports are polled rarely, so they are woken when the table shows something that they would mention. */
+function useWakeOnChange(state: ConsoleMembers | undefined): void {
+  const { live } = useApp();
+  const members = state?.members.map(({ name, isLearner, status }) => [name, isLearner, status !== undefined]);
+  const summary = state && JSON.stringify([members, state.alarms]);
+  const last = useRef(summary);
+  useEffect(() => {
+    if (last.current !== undefined) live.wake();
+    last.current = summary;
+  }, [summary]);
+}
 
 export function ClusterView() {
   const { t, host } = useApp();
   const members = useLive<ConsoleMembers>((gateway) => gateway.callHost("members"), { everyMs: 5_000 });
-  const alarms = useLive(readAlarms, { everyMs: 5_000 });
-  const [action, setAction] = useState<Action>();
-  const [isAdding, setAdding] = useState(false);
-  // An old state of a member, such as "leader", would mislead.
-  const isCurrent = members.error === undefined;
-  const known: readonly ConsoleMember[] = (members.value?.members ?? []).map(({ status, ...member }) =>
-    isCurrent && status ? { ...member, status } : member,
+  useWakeOnChange(members.value);
+  const [dialogs, setDialogs] = useState<readonly DialogName[]>([]);
+  const open = (name: DialogName) => setDialogs([...dialogs, name]);
+  const state = (members.staleSince === undefined && members.value) || withoutState(members.value);
+  const list = state.members.toSorted((a, b) =>
+    memberName(a).localeCompare(memberName(b), undefined, { numeric: true }),
   );
-  const list = known.toSorted((a, b) => memberName(a).localeCompare(memberName(b), undefined, { numeric: true }));
-  const context: ActionContext = { t, command: host.command, members: list };
+  const context: ActionContext = { ...state, t, command: host.command, members: list };
+  const { alarms } = state;
+  const isComplete = state.leaderId !== undefined && list.every(({ name, status }) => name === "" || status);
   const nameOf = (id: string) =>
     id === "0" ? t.wholeCluster : memberName(list.find((member) => member.id === id) ?? { id, name: "" });
   return (
     <div class="page">
       <div class="title-row">
         <h1>{t.clusterTitle}</h1>
-        <Button onClick={() => setAdding(true)}>{t.addMemberDots}</Button>
+        {canChange(context) && (
+          <div class="title-actions">
+            <Button onClick={() => open({ kind: "compact" })}>{t.compactDots}</Button>
+            <Button onClick={() => open({ kind: "add" })}>{t.addMemberDots}</Button>
+          </div>
+        )}
       </div>
       <Freshness of={members} />
-      {alarms.value !== undefined && alarms.value.length > 0 && (
+      {alarms.length > 0 && (
         <Note kind="bad">
-          <span role="alert">
-            {alarms.value.map(({ memberId, name }) => t.alarmAt(name, nameOf(memberId))).join("; ")}
-          </span>
-          <Button onClick={() => setAction(disarm(alarms.value!, context))}>{t.disarmDots}</Button>
+          <span role="alert">{alarms.map(({ memberId, name }) => t.alarmAt(name, nameOf(memberId))).join("; ")}</span>
+          {canChange(context) && <Button onClick={() => open({ kind: "disarm" })}>{t.disarmDots}</Button>}
         </Note>
       )}
       {members.value !== undefined && (
@@ -66,13 +76,17 @@ export function ClusterView() {
             </thead>
             <tbody>
               {list.map((member) => (
-                <MemberRow key={member.id} member={member} context={context} onAction={setAction} />
+                <MemberRow key={member.id} member={member} context={context} onOpen={open} />
               ))}
             </tbody>
           </table>
         </div>
       )}
-      {alarms.value?.length === 0 && alarms.error === undefined && <p class="faint small">{t.noAlarms}</p>}
+      {alarms.length === 0 && isComplete && <p class="faint small">{t.noAlarms}</p>}
+      {!state.mayAdminister && <p class="faint small">{t.needsRoot}</p>}
+      {state.mayAdminister && state.servingId !== undefined && list.length > 1 && (
+        <p class="faint small">{t.onlyServingMember(nameOf(state.servingId))}</p>
+      )}
       {members.value !== undefined && <Charts latest={members.value} members={list} />}
       <Proxies />
       <Findings />
@@ -80,8 +94,15 @@ export function ClusterView() {
         <Certificates />
         <Backups />
       </div>
-      {action !== undefined && <ActionDialog action={action} onClose={() => setAction(undefined)} />}
-      {isAdding && <AddMemberDialog onClose={() => setAdding(false)} />}
+      {dialogs.length > 0 && (
+        <ClusterDialog
+          key={dialogs.length}
+          name={dialogs.at(-1)!}
+          context={context}
+          onOpen={open}
+          onClose={() => setDialogs((current) => current.filter((name) => name !== dialogs.at(-1)))}
+        />
+      )}
     </div>
   );
 }
@@ -89,25 +110,20 @@ export function ClusterView() {
 interface MemberRowProps {
   readonly member: ConsoleMember;
   readonly context: ActionContext;
-  readonly onAction: (action: Action) => void;
+  readonly onOpen: (name: DialogName) => void;
 }
 
-function MemberRow({ member, context, onAction }: MemberRowProps) {
-  const { t, host, format } = useApp();
-  const { status, isLearner, id, clientUrls, peerUrls, failure } = member;
-  const isServing = id === host.memberId;
-  const isReachable = status !== undefined && (isServing || host.unanswered.otherMembers === undefined);
-  const button = (label: string, make: typeof remove) => (
-    <Button kind="quiet" onClick={() => onAction(make(member, context))}>
-      {label}
-    </Button>
-  );
+const actionKinds = Object.keys(memberActions) as readonly (keyof typeof memberActions)[];
+
+function MemberRow({ member, context, onOpen }: MemberRowProps) {
+  const { t, format } = useApp();
+  const { status, name, id, clientUrls, peerUrls, failure, unqueried } = member;
   return (
     <tr>
       <th scope="row">
         {memberName(member)}
         <small class="code nowrap">
-          {memberHex(id)}
+          {name !== "" && memberHex(id)}
           {(clientUrls.length > 0 ? clientUrls : peerUrls).map((url) => (
             <div key={url}>{url}</div>
           ))}
@@ -116,6 +132,7 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
       <td>
         <StateBadge member={member} />
         {failure !== undefined && <small>{failure}</small>}
+        {unqueried !== undefined && <small>{t.unqueriedReasons[unqueried]}</small>}
         {status?.errors.map((error) => (
           <small key={error} class="bad-text">
             {error}
@@ -130,20 +147,28 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
       <td class="number">{status !== undefined && format.number(BigInt(status.revision))}</td>
       <td class="number">{status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}</td>
       <td class="row-actions">
-        {isLearner && button(t.promoteDots, promote)}
-        {!isLearner && isReachable && !status.isLeader && button(t.moveLeaderDots, moveLeader)}
-        {isReachable && button(t.defragmentDots, defragment)}
-        {button(t.removeDots, remove)}
+        {actionKinds
+          .filter((kind) => memberActions[kind](member, context) !== undefined)
+          .map((kind) => (
+            <Button key={kind} kind="quiet" onClick={() => onOpen({ kind, memberId: id })}>
+              {t[`${kind}Dots`]}
+            </Button>
+          ))}
       </td>
     </tr>
   );
 }
 
-function StateBadge({ member: { status, isLearner } }: { readonly member: ConsoleMember }) {
+function StateBadge({ member: { name, status, isLearner, unqueried } }: { readonly member: ConsoleMember }) {
   const { t } = useApp();
-  if (status === undefined) return <span class="badge bad">{t.away}</span>;
-  if (status.isLeader) return <span class="badge accent">{t.leader}</span>;
-  return <span class="badge">{isLearner ? t.learner : t.follower}</span>;
+  if (status?.isLeader) return <span class="badge accent">{t.leader}</span>;
+  const role = <span class="badge">{isLearner ? t.learner : t.follower}</span>;
+  if (status !== undefined) return role;
+  return (
+    <>
+      {isLearner && role} <span class="badge bad">{name === "" ? t.unstarted : unqueried ? t.unqueried : t.away}</span>
+    </>
+  );
 }
 
 function StoreSize({ status }: { readonly status: NonNullable<ConsoleMember["status"]> }) {

@@ -8,17 +8,15 @@ import type {
   ConsoleProxies,
   ConsoleQuery,
 } from "../../contract.ts";
-import { code, RejectedError } from "../model/gateway.ts";
 import { groupFindings } from "../model/group-findings.ts";
-import { type App, useApp } from "../ui/app.ts";
+import { isDenied } from "../model/users.ts";
+import { useApp } from "../ui/app.ts";
 import { Freshness, type Live, useLive } from "../ui/live.tsx";
-import { Button, describeError, Note } from "../ui/widgets.tsx";
+import { Button, Note } from "../ui/widgets.tsx";
 
-/** "Not found" and "permission denied" are not cluster failures. */
-function missingBecause(app: App, error: unknown): string | undefined {
-  if (!(error instanceof RejectedError)) return undefined;
-  if (error.code === code.notFound) return error.message;
-  return error.code === code.denied ? describeError(app, error) : undefined;
+/** A report may state an absence only from this value. */
+function currentValue<T>({ value, staleSince }: Live<T>): T | undefined {
+  return staleSince === undefined ? value : undefined;
 }
 
 interface ReportProps {
@@ -29,11 +27,8 @@ interface ReportProps {
 }
 
 function Report({ title, query, loaded, children }: ReportProps) {
-  const app = useApp();
-  const { t, host } = app;
-  const reason = host.unanswered[query];
-  const { error } = loaded;
-  const missing = missingBecause(app, error);
+  const { t, host } = useApp();
+  const reason = isDenied(loaded.error) ? t.reportNeedsRoot : host.unanswered[query];
   return (
     <section aria-label={title}>
       <div class="title-row">
@@ -44,7 +39,7 @@ function Report({ title, query, loaded, children }: ReportProps) {
           </Button>
         )}
       </div>
-      {(reason ?? missing) === undefined ? <Freshness of={loaded} /> : <p class="faint">{reason ?? missing}</p>}
+      {reason === undefined ? <Freshness of={loaded} /> : <p class="faint">{reason}</p>}
       {children}
     </section>
   );
@@ -71,10 +66,12 @@ export function Findings() {
   const { t, format } = useApp();
   const loaded = useReport<ConsoleFindings>("doctor", {});
   const findings = (loaded.value?.findings ?? []).map((finding) => t.finding(finding, format));
-  const fine = findings.filter((finding) => !needsAttention(finding));
+  const current = currentValue(loaded);
+  const fine = current === undefined ? [] : findings.filter((finding) => !needsAttention(finding));
   return (
     <Report title={t.findings} query="doctor" loaded={loaded}>
-      {loaded.value !== undefined && !findings.some(needsAttention) && <Note kind="good">{t.allWell}</Note>}
+      {current?.hasCheckedBackups && !findings.some(needsAttention) && <Note kind="good">{t.allWell}</Note>}
+      {current?.hasCheckedBackups === false && <p class="faint">{t.backupsUnchecked}</p>}
       <ul class="plain">
         {groupFindings(findings.filter(needsAttention)).map(({ severity, lines, remedy }, at) => (
           <li key={at}>
@@ -120,7 +117,7 @@ export function Proxies() {
   const shown = [...proxies].sort((a, b) => Number(a.isConnected) - Number(b.isConnected)).slice(0, proxiesShown);
   return (
     <Report title={t.proxies} query="proxies" loaded={loaded}>
-      {loaded.value !== undefined && proxies.length === 0 && <p class="faint">{t.noProxies}</p>}
+      {currentValue(loaded) && proxies.length === 0 && unreported.length === 0 && <p class="faint">{t.noProxies}</p>}
       {proxies.length > 0 && (
         <div class="scrolled">
           <table class="nowrap">
@@ -163,13 +160,13 @@ export function Proxies() {
 const daysWarned = 30;
 
 export function Certificates() {
-  const { t, format } = useApp();
+  const { t, format, host } = useApp();
   const loaded = useReport<ConsoleCertificates>("certificates");
   const { certificates = [], failures = [] } = loaded.value ?? {};
   return (
     <Report title={t.certificates} query="certificates" loaded={loaded}>
-      {loaded.value !== undefined && certificates.length === 0 && failures.length === 0 && (
-        <p class="faint">{t.noCertificates}</p>
+      {currentValue(loaded) && certificates.length === 0 && failures.length === 0 && (
+        <p class="faint">{t.noCertificates[host.servedBy]}</p>
       )}
       {certificates.length > 0 && (
         <table>
@@ -204,17 +201,20 @@ export function Certificates() {
   );
 }
 
-const backupsShown = 10;
-
 export function Backups() {
   const { t, format } = useApp();
   const loaded = useReport<ConsoleBackups>("backups");
-  const backups = loaded.value?.backups ?? [];
+  const { backups = [], count = 0, place = "", setting = "" } = loaded.value ?? {};
   return (
     <Report title={t.backups} query="backups" loaded={loaded}>
-      {loaded.value !== undefined && (
+      {currentValue(loaded) && count === 0 && (
+        <p class="faint">
+          {t.noBackups(place)} {t.backupAdvice(setting)}
+        </p>
+      )}
+      {count > 0 && (
         <p class="small faint">
-          {backups.length === 0 ? t.noBackups : t.backupsIn} <span class="code">{loaded.value.place}</span>
+          {t.backupsIn} <span class="code">{place}</span>
         </p>
       )}
       {backups.length > 0 && (
@@ -222,16 +222,27 @@ export function Backups() {
           <thead>
             <tr>
               <th>{t.taken}</th>
+              <th>{t.state}</th>
               <th class="number">{t.revision}</th>
               <th class="number">{t.size}</th>
             </tr>
           </thead>
           <tbody>
-            {backups.slice(0, backupsShown).map(({ name, takenAt, bytes, revision }) => (
+            {backups.map(({ name, takenAt, bytes, revision, verification }) => (
               <tr key={name}>
                 <td>
                   {format.ago(new Date(takenAt), new Date())}
                   <small class="code">{name}</small>
+                </td>
+                <td>
+                  {verification === "verified" ? (
+                    <span class="badge">{t.verified}</span>
+                  ) : (
+                    <>
+                      <span class="badge bad">{t.notVerified}</span>
+                      <small>{t.backupDoubts[verification]}</small>
+                    </>
+                  )}
                 </td>
                 <td class="number">{revision !== undefined && format.number(BigInt(revision))}</td>
                 <td class="number">{format.bytes(bytes)}</td>
@@ -240,6 +251,7 @@ export function Backups() {
           </tbody>
         </table>
       )}
+      {count > backups.length && <p class="small faint">{t.moreBackups(format.number(count))}</p>}
     </Report>
   );
 }

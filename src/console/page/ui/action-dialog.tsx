@@ -8,6 +8,8 @@ import { Button, Command, Dialog, Failure, Note } from "./widgets.tsx";
 export interface Action {
   readonly title: string;
   readonly explanation: string;
+  /** What the user may regret, or why the server may reject it. */
+  readonly warning?: string | undefined;
   readonly label: string;
   /** Undefined if etcdctl cannot do it. */
   readonly command: string | undefined;
@@ -20,6 +22,8 @@ export interface Action {
 interface ActionDialogProps {
   readonly action: Action;
   readonly onClose: () => void;
+  /** @default onClose */
+  readonly onDone?: () => void;
   /** False while a field is empty or invalid. */
   readonly isReady?: boolean;
   /** Fields on which the action depends. */
@@ -27,11 +31,11 @@ interface ActionDialogProps {
 }
 
 export function ActionDialog({ action, onClose, ...rest }: ActionDialogProps) {
-  const { isReady = true, children } = rest;
+  const { isReady = true, onDone = onClose, children } = rest;
   const { gateway, t, notify } = useApp();
   const [error, setError] = useState<unknown>();
   const [isRunning, setRunning] = useState(false);
-  const { title, explanation, label, command, isDangerous, disabledReason } = action;
+  const { title, explanation, warning, label, command, isDangerous, disabledReason } = action;
   const isDisabled = !isReady || isRunning || disabledReason !== undefined;
   const run = async () => {
     setRunning(true);
@@ -39,7 +43,7 @@ export function ActionDialog({ action, onClose, ...rest }: ActionDialogProps) {
     try {
       await action.run(gateway);
       notify({ text: t.done(title) });
-      onClose();
+      onDone();
     } catch (error) {
       setError(error);
     } finally {
@@ -56,7 +60,8 @@ export function ActionDialog({ action, onClose, ...rest }: ActionDialogProps) {
       >
         {children}
         <p>{explanation}</p>
-        {disabledReason !== undefined && <Note kind="warning">{disabledReason}</Note>}
+        {warning !== undefined && <Note kind="warning">{warning}</Note>}
+        {disabledReason !== undefined && !isRunning && <Note kind="warning">{disabledReason}</Note>}
         {command === undefined ? <p class="faint">{t.noCommand}</p> : <Command>{command}</Command>}
         <Failure error={error} />
         <footer>

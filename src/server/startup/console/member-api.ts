@@ -79,10 +79,9 @@ export class MemberConsoleApi implements ConsoleApi {
     return {
       servedBy: "member",
       version: applianceVersion,
-      memberId: String(member.id),
       needsLogin: member.users.isAuthEnabled,
       command: `etcdctl --endpoints=${endpoints}`,
-      unanswered: { otherMembers: elsewhere, ...(!this.#hasAuditFile && { writers: writersCommand(settings) }) },
+      unanswered: this.#hasAuditFile ? {} : { writers: writersCommand(settings) },
     };
   }
 
@@ -100,7 +99,8 @@ export class MemberConsoleApi implements ConsoleApi {
         return { ...state, counters, member: each };
       }),
     );
-    return toConsoleMembers(queried);
+    const mayAdminister = await this.#isPermitted(async () => this.#checkRoot(visitor));
+    return { ...toConsoleMembers(queried), mayAdminister, servingId: String(member.id) };
   }
 
   leases(visitor: Visitor, request: ConsoleLeasesRequest): Promise<ConsoleLeases> {
@@ -119,30 +119,28 @@ export class MemberConsoleApi implements ConsoleApi {
   async proxies(visitor: Visitor): Promise<ConsoleProxies<Date>> {
     const { clock, member, settings } = this.#deps;
     await this.#requireRoot(visitor);
-    return queryProxies(member.status.peers, { settings, issued: [], now: new Date(clock.wallMs()) });
+    const started = member.status.peers.filter(({ name }) => name !== "");
+    return queryProxies(started, { settings, issued: [], now: new Date(clock.wallMs()) });
   }
 
   /** Runs with the visitor's permissions. */
   async doctor(visitor: Visitor): Promise<ConsoleFindings> {
     const { gateway, settings } = this.#deps;
     const { members } = await callGateway(gateway, { method: MemberList, visitor });
-    const isRoot = await this.#requireRoot(visitor).then(
-      () => true,
-      () => false,
-    );
+    const isRoot = await this.#isPermitted(() => this.#requireRoot(visitor));
     const findings = await runDoctor({
       endpoints: members.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
       tls: tlsAsClient(settings),
       token: visitor.token,
       backupDirectory: isRoot ? this.#backupDirectory : undefined,
     });
-    return { findings };
+    return { findings, hasCheckedBackups: isRoot };
   }
 
   /** Requires the root role, like taking a snapshot. */
   async backups(visitor: Visitor): Promise<ConsoleBackups> {
     await this.#requireRoot(visitor);
-    return listBackups(this.#backupDirectory, { setting: backupVariableName });
+    return listBackups(this.#backupDirectory, backupVariableName);
   }
 
   /** Requires the root role: the response reveals the names of other users. */
@@ -166,15 +164,23 @@ export class MemberConsoleApi implements ConsoleApi {
 
   /** @throws {StatusError} unless the visitor has the root role or authentication is disabled */
   async #requireRoot(visitor: Visitor): Promise<void> {
-    const { member, gateway } = this.#deps;
-    const { users } = member;
     // Every user's page sends this request. Check here first: a rejection by the gateway would be audited as an attempt
     // by the user.
-    if (users.isAuthEnabled) {
-      const shown = { token: visitor.token, commonName: () => undefined };
-      users.check(users.identify(shown), { to: "administer" });
-    }
-    await callGateway(gateway, { method: UserList, visitor });
+    this.#checkRoot(visitor);
+    await callGateway(this.#deps.gateway, { method: UserList, visitor });
+  }
+
+  /** Uses this member's state, which may be behind. @throws {StatusError} */
+  #checkRoot({ token }: Visitor): void {
+    const { users } = this.#deps.member;
+    if (users.isAuthEnabled) users.check(users.identify({ token, commonName: () => undefined }), { to: "administer" });
+  }
+
+  #isPermitted(check: () => Promise<void>): Promise<boolean> {
+    return check().then(
+      () => true,
+      () => false,
+    );
   }
 
   async member(id: bigint): Promise<HttpHandler> {
@@ -223,8 +229,8 @@ const requestTimeoutMs = 3_000;
 async function queryStatus(
   member: etcdserverpb.Member,
   { tls, token }: { readonly tls: TlsOptions; readonly token: string | undefined },
-): Promise<{ readonly status: etcdserverpb.StatusResponse } | { readonly failure: string }> {
-  if (member.clientUrls.length === 0) return { failure: "it has not started yet" };
+): Promise<{ readonly status?: etcdserverpb.StatusResponse; readonly failure?: string }> {
+  if (member.clientUrls.length === 0) return {};
   const client = new LightClient({ endpoints: member.clientUrls, tls, whenUnreachable: "fail" });
   try {
     const request = etcdserverpb.StatusRequest.create();

@@ -13,6 +13,19 @@ export const cluster = {
   follower: "follower",
   learner: "learner",
   away: "no response",
+  unstarted: "not started",
+  unqueried: "not queried",
+  unqueriedReasons: {
+    unprotected: "Its client URL is less protected than the console's endpoints. To use it, add it to --endpoints.",
+    foreign: "From this machine, its client URL leads to another server.",
+  },
+  needsRoot: "Changes to the cluster need the role root.",
+  reportNeedsRoot: "This report needs the role root.",
+  onlyServingMember: (member: string) =>
+    `${member} serves this console, and can only defragment itself and transfer its own leadership. For the others, use etcdctl console.`,
+  noLongerPossible: "The state of the cluster has changed, and this is not possible now.",
+  silentVoters: (names: string) =>
+    `No response from ${names}. This change could cost the quorum, so the cluster may reject it. First start or remove what does not respond.`,
   entries: (count: string) => `${count} entries`,
   inUse: (size: string) => `${size} in use`,
   quota: (size: string) => `quota ${size}`,
@@ -41,17 +54,34 @@ export const cluster = {
   disarmDots: "Disarm …",
   disarm: "Disarm",
   disarmTitle: "Disarm alarms",
-  disarmHint:
-    "Fix the cause first, or the alarm will be raised again. For NOSPACE, compact, defragment or raise the quota.",
+  disarmHint: "Fix the cause first, or the alarm will be raised again.",
+  freeSpaceSteps: {
+    compact: "Delete the keys that you do not need, and then discard the history:",
+    defragment: "Defragment each member whose database is still too large:",
+    disarm: "Disarm the alarm. If it returns, raise --quota-backend-bytes, or free space on the member's disk.",
+  },
+  compactDots: "Compact …",
+  compact: "Compact",
+  compactTitle: "Compact the history",
+  compactRevision: "Oldest revision to keep",
+  invalidCompactRevision: (latest: string) => `Expected a revision from 1 to ${latest}`,
+  compactHint: "Frees the space of old versions and deleted keys. Current values stay.",
+  compactWarning:
+    "The history of all keys before this revision is lost permanently: it can no longer be shown, restored or undone. Watches that are further behind are cancelled.",
   addMemberDots: "Add member …",
   addMember: "Add member",
   memberName: "Name",
-  memberNameHint: "Used only in the command below: the member publishes its own name when it starts.",
+  memberNameTaken: "Another member has this name",
+  invalidMemberName: 'A name cannot contain "," or "="',
+  addMemberHint: "The next step shows the settings to start the member with.",
+  addVoterWarning: "A voter counts towards the quorum before it has started. A cluster of one member stops until then.",
   peerUrls: "Peer URLs",
-  invalidUrl: "Expected URLs such as https://10.0.0.4:2380",
+  invalidUrl: "Expected URLs such as https://10.0.0.4:2380, with a port from 1 to 65535",
   asLearner: "Add as a learner (non-voting until promoted)",
   add: "Add",
-  memberAdded: "Added. Start the new member with --initial-cluster-state=existing.",
+  memberAdded:
+    "Added. Start the new member with an empty data directory, its own listen and client URLs, and these settings.",
+  memberSettings: "Settings of the new member",
   activity: "Last minutes",
   charts: {
     requests: "Requests per second",
@@ -64,6 +94,7 @@ export const cluster = {
   findings: "Findings",
   fineChecks: (count: number, shown: string) => (count === 1 ? "1 check passed" : `${shown} checks passed`),
   allWell: "etcdctl doctor found no problems.",
+  backupsUnchecked: "The backups were not checked: that needs the role root and a quorum.",
   /** Findings arrive in English. */
   finding: (finding: ConsoleFinding, _format: Formatter): ConsoleFinding => finding,
   severities: { fine: "OK", note: "Note", warning: "Warning", problem: "Problem" },
@@ -80,7 +111,10 @@ export const cluster = {
   noProxies: "No proxy is known.",
   moreProxies: (count: string) => `etcdctl cluster proxies lists all ${count}.`,
   proxiesUnreported: (names: string) => `The list may be incomplete: there is no report from ${names}.`,
-  noCertificates: "The cluster does not use certificates.",
+  noCertificates: {
+    member: "This member has no certificate files.",
+    etcdctl: "The console's connections to the members do not use TLS.",
+  },
   certificateOf: "Issued to",
   certificateKinds: {
     server: "server",
@@ -94,6 +128,17 @@ export const cluster = {
   isRevoked: "revoked",
   backups: "Backups",
   backupsIn: "Stored in",
-  noBackups: "No backups in",
+  noBackups: (place: string) => `No backups yet in ${place}.`,
+  backupAdvice: (setting: string) =>
+    `Enable them with "systemctl enable --now etcd-backup.timer", or set another directory with ${setting}.`,
+  moreBackups: (count: string) => `These are the newest of ${count}.`,
+  verified: "verified",
+  notVerified: "not verified",
+  backupDoubts: {
+    unconfirmed: "No majority has confirmed its hash",
+    foreign: "Not made by etcdctl backup",
+    damaged: "Truncated, or not a snapshot",
+    unreadable: "The file cannot be read",
+  },
   taken: "Created",
 };
