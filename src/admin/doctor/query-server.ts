@@ -3,6 +3,7 @@ import { ClientError, type FailedAttempt, formatUpstreamError, parseEndpoint } f
 import {
   type ConditionReport,
   conditionsPath,
+  errorMessage,
   etcdErrors,
   listDataConditions,
   StatusCode,
@@ -22,12 +23,17 @@ export interface QueryDeps {
   readonly now: () => Date;
   /** Avoids calls that add an entry to the raft log, or that the audit log would show as rejected. */
   readonly isPolled?: boolean;
+  /** The servers are appliances that would reject every call, so only their pages are read. */
+  readonly lacksLogin?: boolean;
 }
 
 type Get = (path: string) => Promise<Page>;
 
 /** @throws {AdminError} if the server rejects the credentials */
-export async function queryServer(endpoint: string, { connect, now, isPolled }: QueryDeps): Promise<ServerFacts> {
+export async function queryServer(
+  endpoint: string,
+  { connect, now, isPolled, lacksLogin }: QueryDeps,
+): Promise<ServerFacts> {
   const { clientOptions, options } = connect;
   const get: Get = (path) =>
     fetchPage({ ...clientOptions, endpoints: [endpoint] }, { path, timeoutMs: options.timeoutMs || 5_000 });
@@ -37,7 +43,9 @@ export async function queryServer(endpoint: string, { connect, now, isPolled }: 
     tlsFailure = /(authentication handshake failed|error reading server preface): .*?(?="?$)/.exec(error.message)?.[0];
   };
   const [{ status, list, readFailure }, page, reported] = await Promise.all([
-    callServer(endpoint, { options, clientOptions: { ...clientOptions, onFailedAttempt }, isPolled }),
+    lacksLogin
+      ? readWithoutLogin(get)
+      : callServer(endpoint, { options, clientOptions: { ...clientOptions, onFailedAttempt }, isPolled }),
     fetchMetrics(get, now),
     fetchConditions(get).catch(() => ({ conditions: [] }) as Reported),
   ]);
@@ -92,6 +100,16 @@ function callServer(endpoint: string, { isPolled, ...connect }: ConnectOptions &
     const failed = { response: undefined, failure: error.message };
     return { status: failed, list: failed, readFailure: error.message };
   });
+}
+
+/** Has the outcome of `callServer` without a user, but causes no rejection. */
+async function readWithoutLogin(get: Get): ReturnType<typeof callServer> {
+  const [failure, readFailure] = await Promise.all([
+    get("/version").then(() => etcdErrors.UserEmpty.message, errorMessage),
+    get("/cluster?linearizable").then(({ status, text }) => (status === 200 ? undefined : text.trim()), errorMessage),
+  ]);
+  const failed = { response: undefined, failure };
+  return { status: failed, list: failed, readFailure };
 }
 
 type Outcome<T> =

@@ -44,9 +44,13 @@ interface ClusterApiDeps extends AccessDeps {
   listProxies(members: readonly etcdserverpb.Member[]): Promise<ConsoleProxies<Date>>;
 }
 
-const auditLogCommand = "etcdctl console --audit-log FILE";
+interface ReportScope {
+  readonly endpoints: readonly string[];
+  readonly withLocal: boolean;
+  readonly lacksLogin: boolean;
+}
 
-const loginErrors: readonly number[] = [StatusCode.invalidArgument, StatusCode.unauthenticated];
+const auditLogCommand = "etcdctl console --audit-log FILE";
 
 export class ClusterConsoleApi implements ConsoleApi {
   readonly #deps: ClusterApiDeps;
@@ -101,16 +105,14 @@ export class ClusterConsoleApi implements ConsoleApi {
 
   async doctor({ token }: Visitor): Promise<ConsoleFindings> {
     const { clientTls, backups, now } = this.#deps;
-    const [endpoints, withLocal, { foreignUrls, isAuthEnabled }] = await Promise.all([
-      this.#endpoints(token),
-      this.#mayReadLocalFiles(token),
-      this.#locator.survey(),
-    ]);
+    const { foreignUrls, isAuthEnabled } = await this.#locator.survey();
+    const { endpoints, withLocal, lacksLogin } = await this.#findScope(token, isAuthEnabled);
     const findings = await diagnose({
       connect: await this.#access.connectAs(token, { isUpstream: isAuthEnabled === undefined }),
       endpoints,
       now,
       isPolled: true,
+      lacksLogin,
       mayQuery: (url) => !foreignUrls.has(url) && this.#members.isProtected(url, token),
       ...(withLocal && { clientTls, backups }),
     });
@@ -119,8 +121,8 @@ export class ClusterConsoleApi implements ConsoleApi {
 
   async certificates({ token }: Visitor): Promise<ConsoleCertificates> {
     const { connect, listLocalCertificates, now } = this.#deps;
-    const [endpoints, withIssued] = await Promise.all([this.#endpoints(token), this.#mayReadLocalFiles(token)]);
-    const listIssued = withIssued ? listLocalCertificates : async () => [];
+    const { endpoints, withLocal } = await this.#findScope(token, await this.#locator.isAuthEnabled());
+    const listIssued = withLocal ? listLocalCertificates : async () => [];
     return findCertificates(endpoints, { clientOptions: connect.clientOptions, listIssued, now: now() });
   }
 
@@ -154,23 +156,18 @@ export class ClusterConsoleApi implements ConsoleApi {
     if (!this.#deps.hasPassword) await this.#access.requireRoot(token);
   }
 
-  #mayReadLocalFiles(token: string | undefined): Promise<boolean> {
-    return this.#authorizeLocalFiles(token).then(
-      () => true,
-      () => false,
-    );
-  }
-
   /**
-   * One endpoint per member. Falls back to the command line's endpoints while the cluster does not respond.
-   * @throws {StatusError} if the visitor has to log in, so that the page stops polling
+   * What a report covers: one endpoint per member, and this machine's files if the visitor may see them. Without a login
+   * or a response, it has the endpoints of the command line. A report matters most then, as a login needs a quorum.
    */
-  async #endpoints(token: string | undefined): Promise<readonly string[]> {
-    try {
-      return (await this.#members.query(token)).flatMap(({ endpoints }) => endpoints.slice(0, 1));
-    } catch (error) {
-      if (loginErrors.includes((error as StatusError).code)) throw error;
-      return this.#deps.connect.clientOptions.endpoints;
+  async #findScope(token: string | undefined, isAuthEnabled: boolean | undefined): Promise<ReportScope> {
+    const { connect, hasPassword } = this.#deps;
+    const given = connect.clientOptions.endpoints;
+    if (token === undefined && isAuthEnabled && (await this.#access.describe(true)).needsLogin) {
+      return { endpoints: given, withLocal: hasPassword, lacksLogin: true };
     }
+    const [members, local] = await Promise.allSettled([this.#members.query(token), this.#authorizeLocalFiles(token)]);
+    const endpoints = members.status === "rejected" ? given : members.value.flatMap((one) => one.endpoints.slice(0, 1));
+    return { endpoints, withLocal: local.status === "fulfilled", lacksLogin: false };
   }
 }

@@ -128,3 +128,15 @@ test("from an endpoint with TLS, it goes to no member without", async (t) => {
     );
   });
 });
+
+test("a visitor who cannot log in for lack of a quorum is told so", async (t) => {
+  await Cluster.with({ members: [{ kind: "appliance" }, { kind: "appliance" }] }, async (cluster) => {
+    const [given, other] = cluster.members as [ClusterMember, ClusterMember];
+    await addUsers(given);
+    const page = await open(t, ["--endpoints", given.endpoint]);
+    await other.kill();
+    await eventually("the loss is found", async () =>
+      (await page.request("api/doctor", { body: {} })).body.includes("quorum-lost"),
+    );
+  });
+});

@@ -45,6 +45,9 @@ for (const kind of ["appliance", "upstream"] as const) {
       [await start("--user=reader:secret"), undefined] as const,
     ];
     const pollAll = async (): Promise<string> => {
+      // These reports need no login, which is impossible without a quorum.
+      for (const path of ["host", "health", "certificates"]) await anonymous.json(`api/${path}`);
+      assert.match((await anonymous.request("api/doctor", { body: {} })).body, /quorum-ok/);
       let index = "";
       for (const [page, token] of visitors) index = await poll(page, token);
       return index;
