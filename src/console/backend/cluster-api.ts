@@ -157,8 +157,8 @@ export class ClusterConsoleApi implements ConsoleApi {
   }
 
   /**
-   * What a report covers: one endpoint per member, and this machine's files if the visitor may see them. Without a login
-   * or a response, it has the endpoints of the command line. A report matters most then, as a login needs a quorum.
+   * What a report covers: one endpoint per member, and this machine's files if the visitor may see them. Without a
+   * login or a response, it has the endpoints of the command line. A login needs a quorum, so none is required.
    */
   async #findScope(token: string | undefined, isAuthEnabled: boolean | undefined): Promise<ReportScope> {
     const { connect, hasPassword } = this.#deps;

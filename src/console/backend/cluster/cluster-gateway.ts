@@ -108,7 +108,7 @@ export class ClusterGateway {
   ): Connected {
     const { credentials, ...anonymous } = this.#options;
     const hasUser = credentials !== undefined && token === undefined;
-    const hasCredentials = hasUser || token !== undefined || path.includes("/auth/");
+    const hasCredentials = hasUser || token !== undefined || path.split("/")[2] === "auth";
     const route = { hasUser, hasCredentials, endpoints };
     return this.#connected.getOrInsertComputed(JSON.stringify(route), () => {
       const options = { ...anonymous, ...(hasUser && { credentials }), endpoints: this.#listEndpoints(route) };

@@ -51,6 +51,8 @@ const client: Row[] = [
   ["GET /console/api/proxies", 400, 403],
   ["GET /console/api/backups", 400, 403],
   ["POST /console/api/doctor", 400, 200],
+  // The request of this test has no limit. test/console/backend/member.test.ts checks the permissions.
+  ["POST /console/api/leases", 400],
   ["POST /console/api/writers", 400, 403],
 ];
 
