@@ -106,8 +106,7 @@ export class ClusterAccess {
    */
   async connectAs(token: string | undefined, { isUpstream }: { isUpstream: boolean }): Promise<ConnectOptions> {
     const { connect, gateway } = this.#deps;
-    const failingFast = { ...connect.clientOptions, whenUnreachable: "fail" } as const;
-    const { credentials, ...clientOptions } = failingFast;
+    const { credentials, ...clientOptions } = connect.clientOptions;
     // This renews an expired token, which upstream etcd 3.4 accepts for a status or a member list.
     if (isUpstream && credentials !== undefined) await this.#read().catch(() => {});
     const login =
@@ -116,7 +115,7 @@ export class ClusterAccess {
         : [["token", token] as const];
     const options = { ...connect.options, metadata: [["via", "2 etcd-console"] as const, ...(login ?? [])] };
     // If the login has failed, the findings say why.
-    return { clientOptions: login === undefined ? failingFast : clientOptions, options };
+    return login === undefined ? { ...connect, options } : { clientOptions, options };
   }
 
   #read(): Promise<unknown> {
