@@ -3,9 +3,10 @@ import { type ComponentChildren, createContext } from "preact";
 import { useContext } from "preact/hooks";
 import { type ByteText, noBytes } from "../model/bytes.ts";
 import { createPrefixNode } from "../model/children.ts";
+import type { Gateway } from "../model/gateway.ts";
 import type { KeyRange } from "../model/kv.ts";
 import { checkPermission } from "../model/permissions.ts";
-import { type Accounts, readOwnAccount } from "../model/users.ts";
+import { type Accounts, isAuthEnabled, readOwnAccount } from "../model/users.ts";
 import { useApp } from "../ui/app.ts";
 import { useLive } from "../ui/live.tsx";
 
@@ -16,11 +17,14 @@ const OwnAccount = createContext<Accounts | undefined>(undefined);
 
 export function WithOwnAccount({ children }: { readonly children: ComponentChildren }) {
   const { user, host } = useApp();
-  const applies = user !== undefined && (host.needsLogin || host.user !== undefined);
-  const { value } = useLive(async (gateway) => (applies ? readOwnAccount(gateway, user) : undefined), {
-    everyMs: 30_000,
-    inputs: [applies],
-  });
+  const load = async (gateway: Gateway, previous: Accounts | undefined): Promise<Accounts | undefined> => {
+    if (user === undefined) return undefined;
+    // etcdctl may have a user although authentication is disabled. A check that may be denied is not repeated.
+    const applies =
+      host.needsLogin || (host.user !== undefined && (previous !== undefined || (await isAuthEnabled(gateway))));
+    return applies ? readOwnAccount(gateway, user) : undefined;
+  };
+  const { value } = useLive<Accounts | undefined>(load, { everyMs: 30_000 });
   return <OwnAccount.Provider value={value}>{children}</OwnAccount.Provider>;
 }
 

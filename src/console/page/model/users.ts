@@ -55,14 +55,21 @@ async function readStatus(gateway: Gateway): Promise<Pick<Accounts, "isAuthEnabl
   }
   // Upstream etcd 3.4 reveals this only on a login attempt.
   const isOff = (error: Error) => error.message.includes("authentication is not enabled");
-  const isAuthEnabled = await gateway.call("auth/authenticate", {}).then(
+  const isOn = await gateway.call("auth/authenticate", {}).then(
     () => true,
     (error: Error) => {
       if (!(error instanceof RejectedError) || isConnectionFailure(error)) throw error;
       return !isOff(error);
     },
   );
-  return { isAuthEnabled, revision: undefined };
+  return { isAuthEnabled: isOn, revision: undefined };
+}
+
+export function isAuthEnabled(gateway: Gateway): Promise<boolean> {
+  return readStatus(gateway).then(
+    (status) => status.isAuthEnabled,
+    (error: unknown) => isDenied(error) || Promise.reject(error),
+  );
 }
 
 interface AccountsQuery {
