@@ -36,6 +36,7 @@ function agrees(members: readonly { readonly id: bigint }[], ids: ReadonlySet<bi
 }
 
 function readTree({ data }: Snapshot, logger: Logger): V2State | undefined {
+  if (data.length === 0) return undefined;
   try {
     return decodeV2State(data);
   } catch (error) {

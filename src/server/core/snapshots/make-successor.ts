@@ -40,9 +40,8 @@ export async function successorOfStoreFile(
 }
 
 /**
- * Fills the successor's v2 store from the snapshot. Upstream members from 3.6 on have no v2 store, and send a tree that
- * only lists the members. This member then keeps its own v2 keys. It recognizes the case by its own v2 index being
- * higher than the snapshot's, because its index also counts the writes to keys.
+ * Fills the successor's v2 store from the snapshot. Upstream members from 3.6 on have no v2 store, and this member then
+ * keeps its own v2 keys.
  */
 async function takeV2Store(
   { from, to }: { readonly from: Backend; readonly to: Backend },
@@ -50,8 +49,7 @@ async function takeV2Store(
 ): Promise<void> {
   const nowNs = (): bigint => unixNs(clock);
   const old = (await hasV2Keys(from)) ? await loadV2Store({ backend: from, nowNs }) : undefined;
-  const isWithoutKeys = snapshot.data.length > 0 && !decodeV2State(snapshot.data).hasCustomContent;
-  if (old !== undefined && isWithoutKeys && parseV2Index(snapshot.data) < old.index) {
+  if (old !== undefined && lacksV2Store(snapshot, old.index)) {
     logger.warn("the leader has no v2 store: this member keeps its v2 keys");
     for await (const pairs of from.entries("v2store")) {
       for (const { key, value } of pairs) to.put("v2store", key, value);
@@ -59,6 +57,14 @@ async function takeV2Store(
     return;
   }
   adoptV2(await loadV2Store({ backend: to, nowNs }), snapshot, logger);
+}
+
+/**
+ * Upstream 3.6 and 3.7 send a tree that only lists the members, and later versions send none. The tree of a real v2
+ * store without keys differs by its index, which also counts the writes to keys, and so is not below this member's.
+ */
+function lacksV2Store({ data }: Snapshot, ownIndex: number): boolean {
+  return data.length === 0 || (!decodeV2State(data).hasCustomContent && parseV2Index(data) < ownIndex);
 }
 
 /**

@@ -13,6 +13,8 @@ import { silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { encodeV2State } from "../../../store/membership/index.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
 import { planStoreImage } from "../../../store/snapshot/index.ts";
+import { hasV2Keys } from "../../../store/v2store/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ReceivedSnapshotBody } from "../../peer/index.ts";
 import { type LoadedState, loadState } from "../state-machine/load-state.ts";
 import {
@@ -137,6 +139,19 @@ const carriers: readonly {
     bodyOf: ({ files }: LeadersSnapshot) => asFiles(inPieces(files, 30_000)),
   },
 ];
+
+test("a snapshot without v2 data leaves the v2 keys, and is saved with the members", async () => {
+  const { message, body } = await leadersSnapshot();
+  const { receiver, found, delivered } = await makeWorld();
+  const put = etcdserverpb.Request.create({ method: "PUT", path: "/1/key", val: "value" });
+  found.loaded.v2.applyAtOnce(put, undefined);
+  await found.live.backend.commit();
+  const snapshot = { ...taken(message), data: Buffer.alloc(0) };
+  await receiver.receive({ ...message, snapshot }, asBolt(inPieces(body, 30_000)));
+  assert.deepEqual(delivered, [message]);
+  await receiver.restore(snapshot);
+  assert.ok(await hasV2Keys(found.live.backend));
+});
 
 for (const { title, bodyOf } of carriers) {
   test(title, async () => {

@@ -2,6 +2,7 @@ import { type Clock, errorMessage, type Logger } from "../../../platform/base/in
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import { type ConfState, emptyData, type RaftNode, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
+import { encodeV2State } from "../../../store/membership/index.ts";
 import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import type { SnapshotFiles, Wal } from "../../../store/wal/index.ts";
 import type { ReceivedSnapshotBody } from "../../peer/index.ts";
@@ -124,7 +125,7 @@ export class SnapshotReceiver {
         format: of.body.format,
         took: `${Math.round(clock.monotonicMs() - startMs)}ms`,
       });
-      if (!this.#isAccepted(prepared, { ...of.message, snapshot: stored.snapshot })) {
+      if (!this.#isAccepted(prepared, { ...of.message, snapshot: withMembers(stored.snapshot, prepared.loaded) })) {
         await prepared.loaded.store.close();
         await successor.abandon();
         if (this.#isStopped()) throw new SnapshotRejectedError("the member is stopping");
@@ -268,4 +269,9 @@ function asRejection(error: unknown): SnapshotRejectedError {
   if (error instanceof SnapshotRejectedError) return error;
   const reason = errorMessage(error);
   return new SnapshotRejectedError(reason, { cause: error });
+}
+
+/** Upstream sends no v2 tree after 3.7. Every saved snapshot has one, because a repair finds the members there. */
+function withMembers(snapshot: Snapshot, { membership }: LoadedState): Snapshot {
+  return snapshot.data.length > 0 ? snapshot : { ...snapshot, data: encodeV2State(membership) };
 }
