@@ -19,6 +19,8 @@ interface SavingStart {
   readonly command: readonly [string, ...string[]];
   readonly env: NodeJS.ProcessEnv;
   readonly cwd?: string;
+  /** Leaves out commands that measure a duration, because bytecode records the kinds of numbers that it has compared. */
+  readonly isReproducible?: boolean;
 }
 
 export function throughLauncher(path: string): SavingStart {
@@ -52,6 +54,7 @@ export async function warmUp(name: string, start: SavingStart): Promise<void> {
   try {
     const { port } = server.address() as AddressInfo;
     for (const args of warmUps[name]?.(`127.0.0.1:${port}`) ?? []) {
+      if (start.isReproducible && args[0] === "endpoint") continue;
       await runSaving(start, args).catch((error: Error) => {
         throw new Error(`Cannot run the built ${name}: ${error.message}`, { cause: error });
       });

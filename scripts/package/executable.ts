@@ -86,5 +86,5 @@ async function saveBytecode(options: ExecutableOptions, files: string): Promise<
   const command = [...nodeCommand(options), ...flags, join(options.work, "run-for-bytecode.cjs")] as const;
   const start = (name: string) => ({ command, cwd: files, env: { APPLIANCE_PROGRAM: name, UV_THREADPOOL_SIZE: "1" } });
   await warmUpMember(start("etcd"));
-  for (const name of programNames) await warmUp(name, start(name));
+  for (const name of programNames) await warmUp(name, { ...start(name), isReproducible: true });
 }
