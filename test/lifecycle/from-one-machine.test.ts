@@ -69,6 +69,12 @@ test("a cluster grows, changes a setting, and gets a proxy and a replacement, al
     await m1.ctl("cluster", "add-proxy", ...place, ...flags);
     assert.match(readFileSync(p2.at("etcd.conf"), "utf8"), /^ETCD_LOG_LEVEL=debug$/m);
     assert.deepEqual(findKeys(), []);
+    // The proxy's confirmation changes a file of the member, which the next test compares.
+    const isConfirmed = (text: string) => /"machineId": "p2\/\w+",\s+"confirmedStep"/.test(text);
+    await eventually(
+      "the proxy confirms its certificate",
+      async () => Object.values(m1.readFiles()).some(isConfirmed) || undefined,
+    );
   });
 
   await t.test("a replacement gets the cluster's settings, and a live member is not replaced", async () => {
