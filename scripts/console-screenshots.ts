@@ -49,6 +49,13 @@ async function fill(endpoint: string): Promise<void> {
   await putLeased(endpoint, { name: (id) => `/election/billing/${id}`, value: "billing-2", seconds: 60 });
 }
 
+/** A proxy counts as connected only while it keeps reporting. */
+async function reportProxies(): Promise<void> {
+  for (const name of ["web1", "web2"]) {
+    await fetch(`${endpoints[0]}/cluster`, { headers: { [proxyField]: `${name} ${applianceVersion}` } });
+  }
+}
+
 const views: readonly {
   readonly file: string;
   readonly address: string;
@@ -82,6 +89,7 @@ const views: readonly {
       const beganMs = performance.now();
       for (let n = 0; performance.now() - beganMs < chartMs; n++) {
         await putAll(cluster.members[(n % 4) % 3]!.endpoint, [[`/sessions/${n % 500}`, "open"]]);
+        if (n % 50 === 0) await reportProxies();
         await page.waitForTimeout(25 + 15 * Math.sin((performance.now() - beganMs) / 7_000));
       }
     },
@@ -100,9 +108,7 @@ try {
   for (const { file, address, scheme = "light", height = size.height, show } of views) {
     await page.emulateMedia({ colorScheme: scheme, reducedMotion: "reduce" });
     await page.setViewportSize({ width: size.width, height });
-    for (const name of ["web1", "web2"]) {
-      await fetch(`${endpoints[0]}/cluster`, { headers: { [proxyField]: `${name} ${applianceVersion}` } });
-    }
+    await reportProxies();
     await page.goto("about:blank");
     await page.goto(`${served.url}#${address}`);
     await show(page);

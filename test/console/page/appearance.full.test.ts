@@ -89,9 +89,9 @@ test("on a narrow screen the key pane replaces the tree, and a link leads back",
   assert.deepEqual(shared.pageErrors, []);
 });
 
-test("at a phone's width every tab is shown in full, and the cluster view fits", async () => {
+test("at a phone's or a tablet's width every tab is shown in full, and the cluster view fits", async () => {
   const { page } = shared;
-  for (const width of [320, 390]) {
+  for (const width of [320, 390, 800, 1_000]) {
     await page.setViewportSize({ width, height: 800 });
     await shared.open("/cluster");
     await page.getByText("No alarms.").waitFor();

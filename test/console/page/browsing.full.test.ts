@@ -28,6 +28,18 @@ test("Enter searches all keys for a name as the tree shows it", async () => {
   }
 });
 
+test("Enter starts the search also before the page has found the readable keys", async () => {
+  const { page } = shared;
+  await shared.open("/cluster");
+  const typed = Promise.withResolvers<void>();
+  await page.route("**/kv/range", (route) => typed.promise.then(() => route.continue()).catch(() => {}));
+  await page.getByRole("link", { name: "Keys" }).click();
+  await page.getByLabel("Find keys").fill("slash");
+  await page.getByLabel("Find keys").press("Enter");
+  typed.resolve();
+  await page.getByText("1 key found.").waitFor();
+});
+
 test("including values discards the result of a search without them", async () => {
   const { page } = shared;
   await shared.open("/keys");

@@ -26,7 +26,7 @@ interface KeyListProps {
   readonly roots: TreeRoots;
   readonly separator: ByteText;
   readonly sought: string;
-  /** Rises whenever Enter is pressed in the search field. */
+  /** How often Enter was pressed since the text last changed. */
   readonly submissions: number;
   readonly selected: Target | undefined;
 }
@@ -67,14 +67,17 @@ export function KeysView({ target }: { readonly target: Target | undefined }) {
           <form
             onSubmit={(event) => {
               event.preventDefault();
-              setSubmissions(submissions + 1);
+              setSubmissions((count) => count + 1);
             }}
           >
             <Field
               label={t.findKeys}
               type="search"
               value={sought}
-              onInput={setSought}
+              onInput={(text) => {
+                setSought(text);
+                setSubmissions(0);
+              }}
               placeholder={t.findKeysHint}
               isCode
             />

@@ -17,7 +17,7 @@ interface SearchPaneProps {
   readonly text: string;
   readonly bytes: ByteText;
   readonly roots: TreeRoots;
-  /** The search of all keys starts whenever this rises. */
+  /** How often Enter was pressed for this text. Each time starts the search of all keys. */
   readonly submissions: number;
   readonly selected: Target | undefined;
   readonly onSelect: (target: Target) => void;
@@ -46,11 +46,9 @@ export function SearchPane({ text, bytes, roots, submissions, selected, onSelect
     setState(undefined);
     return () => running.current?.abort();
   }, [text, inValues]);
-  const handled = useRef(submissions);
   useEffect(() => {
-    if (submissions !== handled.current) start();
-    handled.current = submissions;
-  }, [submissions]);
+    if (submissions > 0) start();
+  }, [submissions, text]);
   const foundTree = useMemo(() => {
     const places = (state?.found ?? []).map((key) => ({ kind: "key", key, lease: "0" }) as const);
     const options = { roots: { top: undefined, places }, separator: noBytes };
