@@ -17,8 +17,12 @@ const filename = join(__dirname, `${name}.code`);
 
 // These are `lateNodeFlags` of src/platform/base/node-flags.ts. Node has to compile each of its modules that is loaded
 // after them, so those that nearly every run needs come first.
-const usualModules = program === "etcdctl" ? ["net", "timers/promises"] : ["crypto", "fs/promises", "net", "os", "zlib"];
-for (const module of usualModules) require(`node:${module}`);
+const usualModules = {
+  etcd: ["fs/promises", "net", "os"],
+  etcdctl: ["net", "timers/promises"],
+  etcdutl: ["crypto", "fs/promises", "net", "os", "zlib"],
+};
+for (const module of usualModules[program] ?? []) require(`node:${module}`);
 setFlagsFromString("--verify-snapshot-checksum --no-turbo-fast-api-calls");
 
 function savedBytecode() {

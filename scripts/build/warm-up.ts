@@ -19,7 +19,7 @@ interface SavingStart {
   readonly command: readonly [string, ...string[]];
   readonly env: NodeJS.ProcessEnv;
   readonly cwd?: string;
-  /** Leaves out commands that measure a duration, because bytecode records the kinds of numbers that it has compared. */
+  /** Leaves out commands that measure a duration, as bytecode records the kinds of numbers that it has compared. */
   readonly isReproducible?: boolean;
 }
 
