@@ -148,7 +148,7 @@ export const doctorMeanings = {
   },
   "service-not-enabled": "`unit` is running, but is not enabled",
   "connection-unencrypted": {
-    meaning: "The connection has no TLS",
+    meaning: "The connection, or a client URL of this machine's server on the network, has no TLS",
     see: "[Move to TLS](../how-to/enable-tls.md)",
   },
   "cpu-wait-high": {
@@ -217,6 +217,8 @@ export const doctorMeanings = {
   "leader-mismatch": "Members report different leaders",
   "cors-allows-all": "`--cors` is `*`, so web pages of all sites can send requests to the server",
   "login-required": "Some checks were skipped, because they need a user with the role `root`",
+  "keys-left": "`path` has keys that were written for another machine, which has confirmed that it uses them",
+  "root-certificate-left": "The certificate for root that `init` of release 1.4 or earlier wrote on `machine` is valid",
   "machine-lost": "The member of `machineId` was removed, but the machine is not revoked",
   "member-unstarted": "`memberId` at `peerUrls` was added but never started",
   "members-not-queried": "`skipped` of the `members` were not queried",

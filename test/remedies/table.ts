@@ -12,6 +12,7 @@ const noCommand: Row = { kind: "no-command" };
 const testedIn = (...files: string[]): Row => ({ kind: "tested", files });
 
 const oneMember = "remedies/one-member.test.ts";
+const access = "remedies/leftover-access.test.ts";
 const members = "remedies/members.full.test.ts";
 const data = "remedies/data.full.test.ts";
 const certificates = "remedies/certificates.full.test.ts";
@@ -74,10 +75,11 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "hashes-disputed": noCommand,
   "hashes-ok": noCommand,
   "hashes-unknown": noCommand,
+  "keys-left": testedIn(access),
   "leader-mismatch": noCommand,
   "cors-allows-all": noCommand,
   "login-required": noCommand,
-  "machine-lost": testedIn("remedies/removed-member.test.ts"),
+  "machine-lost": testedIn(access),
   "member-cloned": testedIn(members),
   "member-unstarted": testedIn(members),
   "members-not-queried": noCommand,
@@ -99,6 +101,7 @@ export const remedyTable: Readonly<Record<string, Row>> = {
   "renewal-blocked": testedIn(certificates),
   "restart-pending": testedIn(memberFaults),
   "role-differs": noCommand,
+  "root-certificate-left": testedIn(access),
   "server-error": noCommand,
   "server-no-leader": noCommand,
   "server-unreachable": testedIn(memberFaults),

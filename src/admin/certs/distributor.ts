@@ -1,41 +1,28 @@
-// Distributes files: directly to this machine's member, and to other machines and clients through directories that
-// are copied there.
-//
-//   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
-//   <ca-dir>/proxies/p1/pki/   the same for a proxy
-//   <ca-dir>/clients/alice/    to be copied to alice
+// Distributes files: directly to this machine's member, and to other machines and clients through staged files.
 
 import { dirname, join } from "node:path";
 import { shellQuote } from "../../platform/base/index.ts";
 import type { Ca } from "./ca.ts";
-import type { HolderKind, KeyPair } from "./ca-state.ts";
+import type { KeyPair } from "./ca-state.ts";
 import { FileWriter } from "./file-writer.ts";
 import {
   checkFiles,
-  filesIn,
   type HolderFiles,
   listIdentities,
   type PairFiles,
-  proxyFilesIn,
   writePairs,
   writeTrust,
 } from "./holder-files.ts";
 import { certificateDirectory, type HostSettings } from "./host-settings.ts";
 import { loadMachineId } from "./machine-id.ts";
 import type { CertPaths } from "./paths.ts";
+import { locateStagedFiles, type Named } from "./staged-files.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
-
-interface Named {
-  readonly name: string;
-  readonly kind: HolderKind;
-}
 
 export interface Recipient extends Named {
   readonly hosts: readonly string[];
 }
-
-const directories = { member: "members", proxy: "proxies", client: "clients" } as const;
 
 export class Distributor {
   readonly #ca: Ca;
@@ -69,10 +56,7 @@ export class Distributor {
   }
 
   filesOf(holder: Named): HolderFiles {
-    const { name, kind } = holder;
-    if (this.isLocal(holder)) return this.#host!.files;
-    if (kind === "client") return { ...filesIn(this.directoryOf(holder), name), revoked: [] };
-    return (kind === "proxy" ? proxyFilesIn : filesIn)(join(this.directoryOf(holder), "pki"), name);
+    return this.isLocal(holder) ? this.#host!.files : locateStagedFiles(this.#paths.caDirectory, holder).files;
   }
 
   /** Returns the files of the admin and backup identities, which only members have. */
@@ -81,8 +65,8 @@ export class Distributor {
   }
 
   /** The directory to copy to the holder. */
-  directoryOf({ name, kind }: Named): string {
-    return join(this.#paths.caDirectory, directories[kind], name);
+  directoryOf(holder: Named): string {
+    return locateStagedFiles(this.#paths.caDirectory, holder).directory;
   }
 
   /**

@@ -1,6 +1,6 @@
 // Certificates that go to other machines in join files.
 
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { readTrusted } from "../../platform/host/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
@@ -14,6 +14,7 @@ import { normalizeHost } from "../certs/host-names.ts";
 import { readHostSettings, withLoopbackHosts } from "../certs/host-settings.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
 import { defaultDays } from "../certs/signing.ts";
+import { areUsedInPlace, locateStagedFiles } from "../certs/staged-files.ts";
 import { recordChange } from "../durable-changes.ts";
 import type { EmbeddedFiles } from "./join-file.ts";
 import type { TaskOptions } from "./options.ts";
@@ -84,11 +85,8 @@ export async function deleteCopies(
   }: { readonly kind?: Machine["kind"]; readonly name: string; readonly keyFile?: string | undefined },
 ): Promise<void> {
   if (keyFile !== undefined) await rm(keyFile, { force: true });
-  const directory = join(caDirectory, kind === "proxy" ? "proxies" : "members", name);
-  // `init --cluster` also writes settings there, and a member on this machine may run from them.
-  const settings = await readFile(join(directory, "etcd.conf"), "utf8").catch(() => "");
-  if (settings.includes(join(directory, "pki"))) return;
-  await rm(join(directory, "pki"), { recursive: true, force: true });
+  const staged = locateStagedFiles(caDirectory, { name, kind: kind === "proxy" ? "proxy" : "member" });
+  if (!(await areUsedInPlace(staged))) await rm(staged.keyDirectory, { recursive: true, force: true });
 }
 
 /**

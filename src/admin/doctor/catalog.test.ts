@@ -7,7 +7,7 @@ const codes = `
   clock-differs data-damaged data-disputed data-diverged data-failing-disk data-repaired data-repairing disk-full
   disk-nearly-full disk-slow hash-mismatch hashes-disputed hashes-ok hashes-unknown peers-unreachable proxy-no-leader
   proxy-no-members quorum-unknown release-differs restart-pending setting-differs proxies-cloned member-cloned
-  renewal-blocked machine-lost data-kept
+  renewal-blocked machine-lost data-kept keys-left root-certificate-left
   access-unrestricted certificate-rejected compaction-missing service-not-enabled
   alarm-corrupt alarm-nospace alarms-none backend-commit-ok backend-commit-slow backup-missing backup-not-configured
   cors-allows-all login-required peer-urls-dead service-status settings-peer-urls-differ settings-unchecked settings-unstartable

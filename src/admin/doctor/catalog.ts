@@ -7,6 +7,7 @@ import {
   humanBytes,
   memberConditionCatalog,
   proxyConditionCatalog,
+  shellQuote,
 } from "../../platform/base/index.ts";
 
 type ClusterEndpoints = { readonly id: string; readonly endpoints: readonly string[] };
@@ -178,6 +179,17 @@ export const doctorCatalog = {
     severity: "warning",
     text: "its member was removed, but its certificates still give access as root",
     remedy: `run etcdctl certs revoke ${p.machineId}`,
+  }),
+  "root-certificate-left": (p: { machine: string }) => ({
+    severity: "warning",
+    text: `the client certificate that etcdctl init left on ${p.machine} is valid, and gives access as root`,
+    remedy:
+      "run etcdctl certs revoke root; if programs use it, give them new files with etcdctl certs issue client root",
+  }),
+  "keys-left": (p: { path: string }) => ({
+    severity: "warning",
+    text: `${p.path} has a copy of its private keys, which its machine has received`,
+    remedy: `run rm -r ${shellQuote(p.path)}`,
   }),
   "tls-verification-disabled": () => ({
     severity: "warning",

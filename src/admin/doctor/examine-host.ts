@@ -13,7 +13,7 @@ import {
   parseUrl,
 } from "../../platform/address/index.ts";
 import type { Finding } from "../../platform/base/index.ts";
-import type { Settings } from "../../platform/config/index.ts";
+import { plainListeners, type Settings } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { checkMachine } from "../check-conf.ts";
@@ -68,7 +68,19 @@ export async function examineHost(
 ): Promise<Finding[]> {
   const unit = findUnitName(host.file);
   const units = unit === undefined ? [] : [...(await examineEnablement(unit)), ...(await examineUnits())];
-  return [...(await examineRestart(host, facts)), ...(await examineStatusLine(host, remote)), ...units];
+  return [
+    ...(await examineRestart(host, facts)),
+    ...examineListeners(host, remote),
+    ...(await examineStatusLine(host, remote)),
+    ...units,
+  ];
+}
+
+/** Doctor usually reaches this machine's server at localhost, which does not show how other machines reach it. */
+function examineListeners({ settings }: LocalHost, remote: readonly Finding[]): Finding[] {
+  if (settings instanceof AdminError || remote.some(({ code }) => code === "connection-unencrypted")) return [];
+  const exposed = plainListeners({ ...settings, listenPeerUrls: [] });
+  return exposed.map(({ url }) => finding("connection-unencrypted", url));
 }
 
 /** The status line also has the causes that a server does not tell its clients, or cannot before it serves them. */

@@ -2,6 +2,7 @@
 
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { locateStagedFiles } from "../../certs/staged-files.ts";
 import type { Host } from "../../init/plan.ts";
 import { formatNames } from "../../observe/member-report.ts";
 import { pollUntil } from "../../poll.ts";
@@ -77,8 +78,10 @@ export async function removeJoinFiles(outDirectory: string, caDirectory: string)
     const path = join(outDirectory, name);
     const file = name.endsWith(".join") ? await readJoinFile(path).catch(() => undefined) : undefined;
     if (file?.format !== 3) continue;
+    const kind = file.change === "proxy" ? "proxy" : "member";
+    const { keyDirectory } = locateStagedFiles(caDirectory, { name: file.name, kind });
     for (const [copy, base64] of Object.entries(file.certificates)) {
-      const copyPath = join(caDirectory, file.change === "proxy" ? "proxies" : "members", file.name, "pki", copy);
+      const copyPath = join(keyDirectory, copy);
       if ((await readFile(copyPath, "base64").catch(() => "")) === base64) await rm(copyPath);
     }
     await rm(path);

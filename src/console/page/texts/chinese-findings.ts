@@ -148,6 +148,14 @@ const translations: Translations = {
     text: `${p.setting} 为 ${p.urls.join()}，但其他成员连接的是 ${p.listed.join()}`,
     remedy: "请在下次重启前修正该设置，或用 etcdctl member update ID --peer-urls URLS 修正该成员的地址",
   }),
+  "root-certificate-left": (p) => ({
+    text: `etcdctl init 留在 ${p.machine} 上的客户端证书仍然有效，可以 root 身份访问`,
+    remedy: "请运行 etcdctl certs revoke root；如有程序使用该证书，请用 etcdctl certs issue client root 为其签发新文件",
+  }),
+  "keys-left": (p) => ({
+    text: `${p.path} 中有其私钥的副本，而该机器已收到这些私钥`,
+    remedy: `请删除目录 ${p.path}`,
+  }),
   "machine-lost": (p) => ({
     text: "该机器的成员已被移除，但其证书仍可以 root 身份访问",
     remedy: `请运行 etcdctl certs revoke ${p.machineId}`,
