@@ -17,6 +17,19 @@ test("every block of the guide is a step, and each page leads to the next", () =
   }
 });
 
+test("the README starts a cluster with the guide's commands, without their optional arguments", () => {
+  const listCommands = (name: string) =>
+    (readFileSync(new URL(name, directory), "utf8").replaceAll("\\\n", "").match(/^etcdctl [^#\n]*/gm) ?? []).map(
+      (line) => new Set(line.trim().split(/ +/)),
+    );
+  const [shown, tested] = [listCommands("../../README.md"), guidePages.flatMap(listCommands)];
+  assert.equal(shown.length, 3);
+  assert.deepEqual(
+    shown.filter((words) => !tested.some((one) => words.isSubsetOf(one))),
+    [],
+  );
+});
+
 test("a block that would not run is rejected", () => {
   for (const block of ["sh\nls", "sh\n# on m1; quietly\nls", "ini\n# on m1\nA=b", "text\nOK"]) {
     assert.throws(() => parseSteps(`\`\`\`${block}\n\`\`\`\n`), assert.AssertionError, block);
