@@ -14,7 +14,7 @@
   register: etcd_deb
   when: not etcd_package.endswith('.rpm') and not (ansible_check_mode and etcd_copy is changed)
 
-# The file comes from the control node, and releases are not signed.
+# The file comes from the control node, and the host does not have the key of a repository.
 - name: Install the rpm
   ansible.builtin.dnf:
     name: /var/cache/etcd-package.rpm
