@@ -145,7 +145,9 @@ function MemberRow({ member, context, onOpen }: MemberRowProps) {
       </td>
       <td class="number">{status !== undefined && <StoreSize status={status} />}</td>
       <td class="number">{status !== undefined && format.number(BigInt(status.revision))}</td>
-      <td class="number">{status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}</td>
+      <td class="number">
+        {status?.lagEntries !== undefined && t.entries(status.lagEntries, format.number(status.lagEntries))}
+      </td>
       <td class="row-actions">
         {actionKinds
           .filter((kind) => memberActions[kind](member, context) !== undefined)

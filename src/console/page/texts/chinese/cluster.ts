@@ -25,7 +25,7 @@ export const cluster: typeof english = {
     `此控制台由 ${member} 提供，只能整理它自己的碎片、转移它自己的领导权。对于其他成员，请使用 etcdctl console。`,
   noLongerPossible: "集群状态已改变，现在无法执行此操作。",
   silentVoters: (names) => `${names} 无应答。此更改可能导致失去法定人数，集群可能会拒绝。请先启动或移除无应答的成员。`,
-  entries: (count) => `${count} 条`,
+  entries: (_count, shown) => `${shown} 条`,
   inUse: (size) => `已用 ${size}`,
   quota: (size) => `上限 ${size}`,
   noAlarms: "没有告警。",

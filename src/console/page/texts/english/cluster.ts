@@ -26,7 +26,7 @@ export const cluster = {
   noLongerPossible: "The state of the cluster has changed, and this is not possible now.",
   silentVoters: (names: string) =>
     `No response from ${names}. This change could cost the quorum, so the cluster may reject it. First start or remove what does not respond.`,
-  entries: (count: string) => `${count} entries`,
+  entries: (count: number, shown: string) => (count === 1 ? "1 entry" : `${shown} entries`),
   inUse: (size: string) => `${size} in use`,
   quota: (size: string) => `quota ${size}`,
   noAlarms: "No alarms.",
