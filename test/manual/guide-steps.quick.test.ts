@@ -19,9 +19,11 @@ test("every block of the guide is a step, and each page leads to the next", () =
 
 test("the README starts a cluster with the guide's commands, without their optional arguments", () => {
   const listCommands = (name: string) =>
-    (readFileSync(new URL(name, directory), "utf8").replaceAll("\\\n", "").match(/^etcdctl [^#\n]*/gm) ?? []).map(
-      (line) => new Set(line.trim().split(/ +/)),
-    );
+    (
+      readFileSync(new URL(name, directory), "utf8")
+        .replaceAll("\\\n", "")
+        .match(/^etcdctl [^#\n]*/gm) ?? []
+    ).map((line) => new Set(line.trim().split(/ +/)));
   const [shown, tested] = [listCommands("../../README.md"), guidePages.flatMap(listCommands)];
   assert.equal(shown.length, 3);
   assert.deepEqual(

@@ -35,7 +35,7 @@ test("the remedies for leftover access", async (t) => {
     assert.doesNotMatch(await listCodes(), /root-certificate-left/, "the operator has asked for this one");
     // This is the record of a renewed certificate. The package tests have the original, from the real release 1.4.
     const place = { directory: m1.host.at("pki"), isShared: true, writer: FileWriter.forUser() };
-    const issuedOn = await loadMachineId(m1.host.at("pki/m1.crt"));
+    const issuedOn = (await loadMachineId(m1.host.at("pki/m1.crt")))!;
     const ca = await Ca.open(place, { now: new Date(), ifMissing: "create" });
     await ca.issue({ name: "root", kind: "client", hosts: [], issuedOn, isFromInit: true }, dayMs);
     ca.close();
