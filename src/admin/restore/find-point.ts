@@ -22,7 +22,7 @@ import {
   parseCopySettings,
 } from "../backup/settings.ts";
 import { readClusterState } from "../backup/state-files.ts";
-import { findNewest, listCopiedSources, type PointSource, selectLatest } from "./point-sources.ts";
+import { describeSource, findNewest, listCopiedSources, type PointSource, selectLatest } from "./point-sources.ts";
 
 /** Where to look for backups. */
 export interface BackupLookup {
@@ -96,7 +96,7 @@ interface SearchOptions {
   readonly directory: string;
 }
 
-/** The copies cannot be read at all, so this machine's backups may stand in for them. */
+/** The copies cannot be read at all, so the operator has to decide whether this machine's backups suffice. */
 class UnusableCopiesError extends Error {
   override readonly name = "UnusableCopiesError";
 }
@@ -116,8 +116,10 @@ class PointSearch {
       if (!(error instanceof UnusableCopiesError) || lookup.isRemote) throw error;
       const local = await this.#chooseLocal();
       if (local instanceof Error) throw new Error(`${local.message}; ${error.message}`);
-      lookup.onWarning(`only this machine's backups are used, which may be older: ${error.message}`);
-      return local;
+      throw new Error(
+        `${error.message}; --local restores this machine's revision ${local.revision}, which may be older`,
+        { cause: error },
+      );
     }
   }
 
@@ -134,12 +136,19 @@ class PointSearch {
     const clusterId = (await readClusterState(directory))?.view?.clusterId;
     const isForeign = clusterId !== undefined && claims.length > 0 && !isClaimedBy(claims, clusterId);
     const sources = selectLatest({ local, copied, isForeign, nowMs: Date.now() });
-    if (local !== undefined && sources.includes(local)) return own as FoundPoint;
-    const fetched = await this.#fetchFirst(sources, own);
-    if (own instanceof Error && !lookup.isRemote && (await listBackups(directory)).length > 0) {
-      lookup.onWarning(`only the copies are used, which may be older: ${own.message}`);
+    const isLocalBest = local !== undefined && sources.includes(local);
+    const found = isLocalBest ? (own as FoundPoint) : await this.#fetchFirst(sources, own);
+    const advice = `--revision ${found.revision} restores the last state`;
+    const ahead = copied.find((one) => one.listedRevision > Math.max(one.lastRevision, found.revision));
+    if (ahead !== undefined) {
+      throw new Error(
+        `${describeSource(ahead)} has changes up to revision ${ahead.listedRevision}, but a piece before them is missing; restore on the machine that recorded them, or else ${advice} before the gap`,
+      );
     }
-    return fetched;
+    if (own instanceof Error && !lookup.isRemote && (await listBackups(directory)).length > 0) {
+      throw new Error(`this machine's backups may be newer than the copies: ${own.message}; ${advice} of the copies`);
+    }
+    return found;
   }
 
   async #findEarlier(): Promise<FoundPoint> {
@@ -211,7 +220,8 @@ class PointSearch {
       throw new Error(error.message + advice, { cause: error });
     });
     for (const name of names) lookup.onFetched(name, store.place);
-    for (const name of disconnected) {
+    // For the latest state, a missing piece is an error unless another series has its changes.
+    for (const name of target.kind === "latest" ? [] : disconnected) {
       lookup.onWarning(`the changes from ${name} on cannot be used: the piece before it is missing in ${store.place}`);
     }
     if (skipped.length > 0) {

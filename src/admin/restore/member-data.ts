@@ -148,6 +148,14 @@ export class MemberData {
     return actAs(await findDataOwner(this.dataDir), read).catch(() => "unreadable" as const);
   }
 
+  /** A revision that the current data has reached, at or after its last raise; 0 if none is known. */
+  async readReachedRevision(): Promise<number> {
+    const { findDataOwner, memberTools, readReachedRevision } = await import("../../store/datadir/index.ts");
+    if (!(await pathExists(this.dataDir))) return 0;
+    const read = () => readReachedRevision(this.#paths, memberTools({ stderr: quiet }));
+    return actAs(await findDataOwner(this.dataDir), read).catch(() => 0);
+  }
+
   /** Stores the note with the restored data. */
   async finish(note: RestoreNote): Promise<void> {
     await writeNote(this.unfinished.dataDir, { ...note, isUnconfirmed: true });

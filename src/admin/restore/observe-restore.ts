@@ -13,6 +13,7 @@ import { MachineConfig } from "../settings/machine-config.ts";
 import { findUnitName } from "../unit-name.ts";
 import { type AuthEffect, predictAuthEffect } from "./auth-effect.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
+import { findHighestRevision } from "./highest-revision.ts";
 import { MemberData } from "./member-data.ts";
 import type { RestoreFacts, RestoreSubject } from "./plan-restore.ts";
 import { LocalMember } from "./query-members.ts";
@@ -33,6 +34,8 @@ interface ObserveOptions extends RestoreSubject {
   /** The options for requests to this machine's member. */
   readonly clientOptions: ClientOptions;
   readonly isDryRun: boolean;
+  /** The backups whose revisions the restore has to pass. Undefined if the new revision is given. */
+  readonly lookup: BackupLookup | undefined;
 }
 
 /** What a restore acts on. */
@@ -58,7 +61,7 @@ async function observeService(
 export async function observeRestore(
   options: ObserveOptions,
 ): Promise<{ readonly facts: RestoreFacts; readonly machine: RestoreMachine }> {
-  const { serviceName = findUnitName(options.memberFile), clientOptions, isDryRun, ...subject } = options;
+  const { serviceName = findUnitName(options.memberFile), clientOptions, isDryRun, lookup, ...subject } = options;
   const { memberFile, settings, known, chosen } = subject;
   try {
     const account = await (await MachineConfig.read(memberFile)).findAccount();
@@ -77,11 +80,14 @@ export async function observeRestore(
       return predictAuthEffect(point.snapshot, { stored, reported: isDown ? undefined : await member.auth(otherUrls) });
     };
     const { service, serviceNotes } = await observeService(serviceName);
+    const { hasOldQuorum, oldRevision } = await observeOldCluster(subject);
+    const storedRevision = currentRevision === undefined ? await data.readReachedRevision() : 0;
+    const reachedRevision = Math.max(oldRevision, storedRevision, lookup ? await findHighestRevision(lookup) : 0);
     const facts: RestoreFacts = {
-      ...{ ...subject, dataDir: data.dataDir, note, isWritten, currentRevision },
+      ...{ ...subject, dataDir: data.dataDir, note, isWritten, currentRevision, reachedRevision },
       ...{ serviceName: service?.name, serviceNotes },
       authEffect: chosen && (await predict(chosen)),
-      hasOldQuorum: await hasOldQuorum(subject),
+      hasOldQuorum,
     };
     return { facts, machine: { service, data, member } };
   } catch (error) {
@@ -89,15 +95,24 @@ export async function observeRestore(
   }
 }
 
-async function hasOldQuorum({ known, model, settings }: RestoreSubject): Promise<boolean> {
+/** Queries the voters of the cluster that is being replaced. */
+async function observeOldCluster({
+  chosen,
+  known,
+  model,
+  settings,
+}: RestoreSubject): Promise<{ readonly hasOldQuorum: boolean; readonly oldRevision: number }> {
   const voters = known.members.filter(({ isLearner }) => !isLearner);
-  const areOld = voters.map(async ({ id, peerUrls }) => {
+  const queries = voters.map(async ({ id, peerUrls }): Promise<number[]> => {
     const state = await queryPeerState(getPeerTls(settings), peerUrls[0]!);
     // Upstream responds without a state.
-    if (typeof state === "string") return state === "unknown";
-    return state.clusterId !== model?.clusterId && (id === undefined || state.member === formatHexId(id));
+    if (typeof state === "string") return state === "unknown" ? [0] : [];
+    if (state.clusterId === model?.clusterId || (id !== undefined && state.member !== formatHexId(id))) return [];
+    // A member that has just run the same command must not make this one raise further.
+    return [state.restored !== undefined && state.restored.revision === chosen?.revision ? 0 : state.revision];
   });
-  return (await Promise.all(areOld)).filter(Boolean).length > voters.length / 2;
+  const revisions = (await Promise.all(queries)).flat();
+  return { hasOldQuorum: revisions.length > voters.length / 2, oldRevision: Math.max(0, ...revisions) };
 }
 
 export function rethrowAsFailedRestore(error: unknown): never {

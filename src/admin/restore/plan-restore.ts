@@ -37,6 +37,8 @@ export interface RestoreFacts extends RestoreSubject {
   readonly serviceNotes: readonly string[];
   /** The revision of the running member; undefined if it does not respond. */
   readonly currentRevision: number | undefined;
+  /** The highest revision that the stopped data, the other members or the backups show; 0 if they show none. */
+  readonly reachedRevision: number;
   /** Undefined if the data is copied from `model`. */
   readonly authEffect: AuthEffect | undefined;
   readonly note: RestoreNote | undefined;
@@ -110,7 +112,7 @@ export function checkStoppable({ serviceName, currentRevision }: RestorePlan): v
 
 /** The revision at which the restored cluster continues; undefined to keep `revision`. @throws {AdminError} */
 export function chooseRaise(plan: RestorePlan, revision: number): number | undefined {
-  const { currentRevision = 0, isWritten, note, raiseTo, token } = plan;
+  const { currentRevision = 0, isWritten, note, raiseTo, reachedRevision, token } = plan;
   if (raiseTo === 0) return undefined;
   if (raiseTo !== undefined) {
     if (raiseTo > revision) return raiseTo;
@@ -121,7 +123,7 @@ export function chooseRaise(plan: RestorePlan, revision: number): number | undef
   // another token.
   const mayRepeat = note?.name === token && (!isWritten || note.isUnconfirmed === true);
   if (mayRepeat && note.revision === revision) return note.raisedTo;
-  return raisedAbove(Math.max(currentRevision, note?.raisedTo ?? 0, revision));
+  return raisedAbove(Math.max(currentRevision, reachedRevision, note?.raisedTo ?? 0, revision));
 }
 
 /**

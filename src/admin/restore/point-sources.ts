@@ -4,6 +4,8 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { raiseStep } from "../../platform/base/index.ts";
 import { type Backup, fetchedPrefix, isInOrder } from "../backup/backup-directory.ts";
+import { backupStem } from "../backup/change-file.ts";
+import { groupPieces } from "../backup/change-pieces.ts";
 import type { CopyStore } from "../backup/copy-store.ts";
 import { listForRestore } from "../backup/fetch-copies.ts";
 import { findRivals } from "../backup/histories.ts";
@@ -23,20 +25,32 @@ export interface PointSource {
   readonly lastRevision: number;
 }
 
+export interface CopiedSource extends PointSource {
+  readonly series: Series;
+  /** The last revision that any piece names. It is above `lastRevision` if a piece before that one is missing. */
+  readonly listedRevision: number;
+}
+
 /** The series that have a backup. The one that reaches furthest is first. */
 export async function listCopiedSources(
   store: CopyStore,
   { claims, directory: parent }: { readonly claims: readonly Claim[]; readonly directory: string },
-): Promise<(PointSource & { readonly series: Series })[]> {
-  const sources = [];
+): Promise<CopiedSource[]> {
+  const sources: CopiedSource[] = [];
   const digest = createHash("sha256").update(store.place).digest("hex").slice(0, 8);
   for (const series of listSeries(store, claims)) {
     const directory = join(parent, `${fetchedPrefix}${digest}${series.member && `-${series.member}`}`);
     const copies = await listForRestore({ kind: "latest" }, { store: series, directory });
-    const spans = listCopiedSpans(copies.map(({ name }) => name));
+    const names = copies.map(({ name }) => name);
+    const spans = listCopiedSpans(names);
+    if (spans.length === 0) continue;
     const current = spans.slice(0, spans.findIndex(({ backup }) => isInOrder(backup)) + 1 || undefined);
     const lastRevision = Math.max(...current.map((span) => span.lastRevision));
-    if (spans.length > 0) sources.push({ directory, series, backups: spans.map(({ backup }) => backup), lastRevision });
+    const from = backupStem(current.at(-1)!.backup.name);
+    const listedRevision = [...groupPieces(names.filter((name) => name >= from)).values()]
+      .flat()
+      .reduce((highest, { revision }) => Math.max(highest, revision), lastRevision);
+    sources.push({ directory, series, backups: spans.map(({ backup }) => backup), lastRevision, listedRevision });
   }
   return sources.sort((a, b) => b.lastRevision - a.lastRevision || findNewest(b).takenAtMs - findNewest(a).takenAtMs);
 }

@@ -6,6 +6,7 @@ import { verifyHost } from "../../admin/doctor/verify-host.ts";
 import { describeMembersSource, findKnownMembers } from "../../admin/observe/known-members.ts";
 import { type AuthEffect, rejectDisabling } from "../../admin/restore/auth-effect.ts";
 import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
+import { rejectOlderPoint } from "../../admin/restore/newer-backups.ts";
 import { observeRestore, resolveRestoreSource } from "../../admin/restore/observe-restore.ts";
 import { checkStoppable, planRestore, type RestorePlan } from "../../admin/restore/plan-restore.ts";
 import { executeRestore, type RestoreOutcome } from "../../admin/restore/restore.ts";
@@ -109,7 +110,7 @@ async function observe(
   invocation: CliInvocation,
   { isDryRun, point }: { readonly isDryRun: boolean; readonly point: ChosenPoint | undefined },
 ): ReturnType<typeof observeRestore> {
-  const { args, flags } = invocation;
+  const { args, flags, io } = invocation;
   const [memberFile, like, listed] = [flags.text("file"), flags.text("like"), flags.text("initial-cluster")];
   const settings = await readMemberSettings(memberFile);
   const known = await findKnownMembers(settings);
@@ -117,6 +118,11 @@ async function observe(
   if (model !== undefined) applyLike(invocation, model);
   const members = listed === "" ? (model?.members ?? selectMembers(settings, known)) : parseMembers(listed);
   const isCopied = model !== undefined && listed === "" && args.length === 0;
+  const chosen = isCopied ? undefined : (point ?? (await readPoint(invocation)));
+  const clientOptions = await memberClientOptions(invocation, settings);
+  if (point === undefined && flags.bool("latest") && !flags.bool("local")) {
+    await rejectOlderPoint(chosen!, { settings, known, clientOptions, nowMs: io.date().getTime() });
+  }
   return observeRestore({
     isDryRun,
     memberFile,
@@ -124,9 +130,10 @@ async function observe(
     members,
     known,
     model,
-    chosen: isCopied ? undefined : (point ?? (await readPoint(invocation))),
+    chosen,
+    lookup: model !== undefined || flags.isGiven("raise-to") ? undefined : readBackupLookup(invocation),
     serviceName: flags.text("service") || undefined,
-    clientOptions: await memberClientOptions(invocation, settings),
+    clientOptions,
   });
 }
 
@@ -231,13 +238,15 @@ function describeAuth({ before, after, changes }: AuthEffect): string[] {
 }
 
 function describeDropped(plan: RestorePlan, chosen: { revision: number }): string[] {
-  const { currentRevision, isRepeat, isWritten, note } = plan;
+  const { currentRevision, isRepeat, isWritten, note, reachedRevision } = plan;
   if (isRepeat) return [];
   if (isWritten && note?.revision === chosen.revision) {
     return [`drops     what was written since the restore of ${note.restoredAt}`];
   }
-  if (currentRevision === undefined || currentRevision <= chosen.revision) return [];
-  return [`drops     what was written later, up to revision ${currentRevision}`];
+  if (currentRevision !== undefined && currentRevision > chosen.revision) {
+    return [`drops     what was written later, up to revision ${currentRevision}`];
+  }
+  return reachedRevision > chosen.revision ? ["drops     what was written later"] : [];
 }
 
 /** @throws {CliError} if the restore is incomplete */

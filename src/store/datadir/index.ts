@@ -45,5 +45,6 @@ export { type AuthState, readSnapshotAuth } from "./snapshot-auth.ts";
 export { openBackendInPlace } from "./stopped-backend.ts";
 export { checkHash, hashOfFile, type StoreStatus, statusOf, summarizeFile } from "./store-file.ts";
 export { readMemberAccounts, readSnapshotAccounts, type StoredAccounts } from "./stored-accounts.ts";
+export { readReachedRevision } from "./stored-revision.ts";
 export { isV2Backup } from "./v2-backup.ts";
 export { isWrittenSinceRestore } from "./written-since-restore.ts";

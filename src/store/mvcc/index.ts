@@ -10,8 +10,10 @@ export {
   readVersion,
   withoutValue,
 } from "./key-value.ts";
+export { scheduledCompactKey } from "./load.ts";
 export { openStore } from "./mvcc-store.ts";
 export type { PageLease, PageRef } from "./page.ts";
+export { readEtcdRevision } from "./revision.ts";
 export { createRevisionImporter, revisionEntries, revisionEntrySizes } from "./revision-entries.ts";
 export { copyKeys, type KeySurvey, lostValue, type RevisionGap, surveyKeys } from "./salvage-keys.ts";
 export * from "./store-contract.ts";

@@ -41,23 +41,24 @@ async function fetchLatest(directory: string, settings: CopySettings): Promise<r
   ).names;
 }
 
-test("a restore uses the local backups if the copies cannot be listed", async (t) => {
+test("if the copies cannot be listed, the latest state is unknown, and the local backups need --local", async (t) => {
   const place = await BackupPlace.make(t);
   const s3 = await S3Server.start(t, { region: "elsewhere" });
   await mkdir(place.path);
   const warnings: string[] = [];
-  const find = (env: Record<string, string>, isLocal = false) => {
+  const find = (env: Record<string, string>, isLocal = false, target: RestoreTarget = { kind: "latest" }) => {
     const lookup = { memberFile: `${place.path}.conf`, directory: place.path, identityFile: undefined, isLocal };
     const copies = { ETCD_BACKUP_COPY_TO: `http://${s3.host}/bucket`, ...env };
     const onWarning = (text: string): void => void warnings.push(text);
-    return findPoint({ ...lookup, env: copies, onFetched() {}, onWarning }, { kind: "latest" });
+    return findPoint({ ...lookup, env: copies, onFetched() {}, onWarning }, target);
   };
   await assert.rejects(find({}), /has no backup; the copies cannot be listed: ETCD_BACKUP_COPY_CREDENTIALS/);
   await place.putOld("etcd-2020-01-02T000000Z-r5.db");
   assert.equal((await find({}, true)).revision, 5);
   assert.equal(warnings.length, 0);
-  assert.equal((await find({ ETCD_BACKUP_COPY_CREDENTIALS: await credentialsFile(t) })).revision, 5);
-  assert.match(warnings.join(), /^only this machine's backups are used, .*SignatureDoesNotMatch/);
+  const denied = { ETCD_BACKUP_COPY_CREDENTIALS: await credentialsFile(t) };
+  await assert.rejects(find(denied), /cannot be listed: .*SignatureDoesNotMatch.*; --local restores .* revision 5/);
+  assert.equal((await find(denied, false, { kind: "revision", revision: 5 })).revision, 5);
 });
 
 test("a backup is copied to a bucket, and fetched on a machine without backups", async (t) => {

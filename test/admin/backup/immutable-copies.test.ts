@@ -49,8 +49,12 @@ for (const isEncrypted of [false, true]) {
     await assert.rejects(site.fetch(), /--revision 2 does not need this copy/);
     assert.equal((await site.fetch({ kind: "revision", revision: 2 })).revision, 2);
     s3.objects.delete(name);
-    assert.equal((await site.fetch()).revision, 2);
-    assert.match(site.warnings.pop()!, /the piece before it is missing/);
+    await assert.rejects(site.fetch(), /changes up to revision 4, but a piece .* is missing.*--revision 2 /);
+    assert.equal((await site.fetch({ kind: "revision", revision: 2 })).revision, 2);
+    // These are the targets of undo.
+    await assert.rejects(site.fetch({ kind: "revision", revision: 4 }), /revision 4 is not in the backups/);
+    await assert.rejects(site.fetch({ kind: "time", atMs: Date.UTC(2020, 0, 1, 0, 0, 3) }), /cannot determine/);
+    assert.match(site.warnings.splice(0).join(), /the piece before it is missing/);
     await site.copyAnew();
     assert.deepEqual([(await site.fetch()).revision, site.warnings], [4, []]);
   });

@@ -60,6 +60,27 @@ for (const kind of ["bucket", "command"]) {
   });
 }
 
+test("the latest state is never an older one than another member's copies show", async (t) => {
+  const { s3, to } = await startBucket(t);
+  const m1 = await createMachine(t, to, { isEncrypted: true });
+  const m2 = await createMachine(t, to, { name: "m2", isEncrypted: true });
+  const withoutKey = { ...m1.lookup, identityFile: undefined };
+  for (const machine of [m1, m2]) await machine.recordAll(2);
+  assert.equal((await findPoint(withoutKey, { kind: "latest" })).revision, 2, "copies that are not newer need no key");
+  for (const revision of [3, 4]) await m2.recordAll(revision);
+  await assert.rejects(findPoint(withoutKey, { kind: "latest" }), /--identity FILE; --local restores .* revision 2/);
+
+  s3.objects.delete([...s3.objects.keys()].find((key) => key.includes(".r3."))!);
+  await assert.rejects(m1.find(), /copies of m2 has changes up to revision 4, but a piece .*--revision 2 /);
+  assert.equal((await m1.find({ kind: "revision", revision: 2 })).revision, 2);
+  await m1.recordAll(3, 4);
+  assert.equal((await m1.fetch()).revision, 4, "another member has what is missing");
+
+  await m1.record(6);
+  await assert.rejects(m1.find(), /revision 5 was not recorded.*--revision 4 /);
+  assert.equal((await m1.find({ kind: "revision", revision: 4 })).revision, 4);
+});
+
 test("another cluster needs consent, which holds for all its members, and a restored one needs none", async (t) => {
   const { s3, to } = await startBucket(t);
   const m1 = await createMachine(t, to);

@@ -22,8 +22,8 @@ export class ServiceHost extends Host {
   readonly settingsFile: string = this.at("etcd.conf");
   readonly #tls: ClientTls | undefined;
 
-  private constructor(name: string, ports: Ports, { directory, services, tls }: Place) {
-    const installation = { command: ownCommand, env: services.env };
+  private constructor(name: string, ports: Ports, { directory, services, tls, env }: Place) {
+    const installation = { command: ownCommand, env: { ...services.env, ...env } };
     super({ name, address: loopbackHost, ports, directory: join(directory, name), installation });
     this.#tls = tls;
     services.add(this);
@@ -103,6 +103,7 @@ interface Place {
   readonly directory: string;
   readonly services: ServiceManager;
   readonly settings?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>>;
   /** Clients connect so, with the settings that belong to it. */
   readonly tls?: ClientTls;
 }
