@@ -8,8 +8,9 @@ import { authpb, etcdserverpb as pb, services } from "../../wire/protobuf/index.
 import type { Step, Task } from "../cluster/steps.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { AuthFile, WantedUser } from "./auth-file.ts";
-import { planRole } from "./plan-role.ts";
-import { type Call, type Changes, step } from "./steps.ts";
+import { listFreeRoleNames, listLasting, selectEndangered, temporaryRoleNames } from "./keep-access.ts";
+import { planRole, type RoleChanges } from "./plan-role.ts";
+import { type Call, step } from "./steps.ts";
 
 const auth = services["etcdserverpb.Auth"];
 
@@ -77,26 +78,46 @@ async function readContext(options: ApplyOptions): Promise<Context> {
   return { ...options, isEnabled, roles, users };
 }
 
-/** `ownSteps` can take the command's own access away, so they have to run last. */
+/** What is done to the roles. One that the file does not list is in neither collection. */
+interface RolePlans {
+  readonly changes: ReadonlyMap<string, RoleChanges>;
+  readonly deleted: readonly string[];
+  readonly freeNames: Iterator<string, never>;
+}
+
+interface UserChanges {
+  /** They run before any existing role is widened. */
+  readonly early: readonly Step[];
+  /** They run after all roles are narrowed. */
+  readonly late: readonly Step[];
+}
+
+/**
+ * After each step, a user has all access that both the old and the new state allow, and none that neither allows.
+ * `ownSteps` can take the command's own access away, so they have to run last.
+ */
 async function planChanges(file: AuthFile, context: Context): Promise<{ steps: Step[]; ownSteps: Step[] }> {
   const { call, roles, ownUser } = context;
-  const changes: Changes[] = [];
-  const ownSteps: Step[] = [];
+  const changes = new Map<string, RoleChanges>();
   for (const [name, wanted] of file.roles) {
-    if (wanted !== "absent") changes.push(await planRole(call, { name, wanted, exists: roles.includes(name) }));
+    if (wanted !== "absent") changes.set(name, await planRole(call, { name, wanted, exists: roles.includes(name) }));
   }
-  for (const [name, wanted] of file.users) {
-    const { additions, removals } = await planUser(context, { name, wanted, file });
-    changes.push({ additions, removals: name === ownUser ? [] : removals });
-    if (name === ownUser) ownSteps.push(...removals);
-  }
-  const deletions = roles
-    .filter((role) => file.roles.get(role) === "absent")
-    .map((role) =>
-      step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role }))),
-    );
-  const steps = [...changes.flatMap((one) => one.additions), ...changes.flatMap((one) => one.removals), ...deletions];
-  return { steps, ownSteps };
+  const deleted = roles.filter((role) =>
+    file.roles.has(role) ? file.roles.get(role) === "absent" : temporaryRoleNames.test(role),
+  );
+  const plans = { changes, deleted, freeNames: listFreeRoleNames([...roles, ...file.roles.keys()]) };
+  const users = new Map<string, UserChanges>();
+  for (const [name, wanted] of file.users) users.set(name, await planUser(context, { name, wanted, plans }));
+  const planned = [...changes.values()];
+  const steps = [
+    ...planned.flatMap(({ exists, additions }) => (exists ? [] : additions)),
+    ...[...users.values()].flatMap(({ early }) => early),
+    ...planned.flatMap(({ exists, additions }) => (exists ? additions : [])),
+    ...planned.flatMap(({ removals }) => removals),
+    ...[...users].flatMap(([name, { late }]) => (name === ownUser ? [] : late)),
+    ...deleted.map((role) => deleteRoleStep(call, role)),
+  ];
+  return { steps, ownSteps: [...users].flatMap(([name, { late }]) => (name === ownUser ? late : [])) };
 }
 
 /** Reads the listed users and roles again, without their passwords. They match the file if no change is left. */
@@ -179,6 +200,15 @@ function deleteStep(call: Call, name: string): Step {
   return step(`delete the user ${name}`, () => call(auth.UserDelete, pb.AuthUserDeleteRequest.create({ name })));
 }
 
+function deleteRoleStep(call: Call, role: string): Step {
+  return step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role })));
+}
+
+function grantStep(call: Call, { user, role }: { readonly user: string; readonly role: string }): Step {
+  const request = pb.AuthUserGrantRoleRequest.create({ user, role });
+  return step(`grant the role ${role} to ${user}`, () => call(auth.UserGrantRole, request));
+}
+
 /** @throws {AdminError} for a file that would fail halfway, or lock the operator out */
 function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, roles, users }: Context): void {
   const willExist = (role: string): boolean =>
@@ -197,23 +227,29 @@ function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, roles, use
 
 async function planUser(
   context: Context,
-  { name, wanted, file }: { readonly name: string; readonly wanted: WantedUser | "absent"; readonly file: AuthFile },
-): Promise<Changes> {
-  const { call } = context;
+  { name, wanted, plans }: { readonly name: string; readonly wanted: WantedUser | "absent"; readonly plans: RolePlans },
+): Promise<UserChanges> {
+  const { call, isEnabled } = context;
   const deletion = context.users.includes(name) ? [deleteStep(call, name)] : [];
-  if (wanted === "absent") return { additions: [], removals: deletion };
-  const { password = "" } = wanted;
+  const password = wanted === "absent" ? "" : (wanted.password ?? "");
   // A user who was created without a password cannot get one, and upstream reveals that only at a login. While
   // authentication is disabled there is no login, so the user is created anew.
-  const exists = deletion.length > 0 && (context.isEnabled || password === "");
-  const roles = [...new Set([...wanted.roles, ...(name === "root" ? ["root"] : [])])];
+  const exists = deletion.length > 0 && (isEnabled || password === "");
   const present = exists ? (await call(auth.UserGet, pb.AuthUserGetRequest.create({ name }))).roles : [];
-  const additions: Step[] = [];
-  const removals: Step[] = [];
+  const roles = wanted === "absent" ? [] : [...new Set([...wanted.roles, ...(name === "root" ? ["root"] : [])])];
+  // If one of the two states allows the user everything, no step can grant too much.
+  const isLimited = isEnabled && !present.includes("root") && !roles.includes("root");
+  const changesBy = (role: string, kind: "additions" | "removals"): boolean =>
+    isLimited && (plans.changes.get(role)?.[kind].length ?? 0) > 0;
+  const leftEarly = present.filter((role) => !roles.includes(role) && changesBy(role, "additions"));
+  const joinedLate = roles.filter((role) => !present.includes(role) && changesBy(role, "removals"));
+  if (wanted === "absent") return leftEarly.length > 0 ? { early: deletion, late: [] } : { early: [], late: deletion };
+  const early: Step[] = [];
+  const late: Step[] = [];
   if (!exists) {
     const options = authpb.UserAddOptions.create({ noPassword: password === "" });
     const request = pb.AuthUserAddRequest.create({ name, password, options });
-    additions.push(
+    early.push(
       ...deletion,
       step(`add the user ${name}`, () => call(auth.UserAdd, request)),
     );
@@ -222,22 +258,63 @@ async function planUser(
   if (exists && password !== "" && !(await hasPassword(context, { user: name, password }))) {
     const request = pb.AuthUserChangePasswordRequest.create({ name, password });
     const change = step(`set the password of ${name}`, () => call(auth.UserChangePassword, request));
-    // Whoever knows the old password must not get the new roles. The command itself still needs its own.
-    (name === context.ownUser ? removals : additions).push(change);
+    // Whoever knows the old password must not get the new access. The command itself still needs its own.
+    (name === context.ownUser ? late : early).push(change);
     if (name === context.ownUser) callLater = context.callAs({ user: name, password });
   }
   for (const role of roles.filter((one) => !present.includes(one))) {
-    const request = pb.AuthUserGrantRoleRequest.create({ user: name, role });
-    additions.push(step(`grant the role ${role} to ${name}`, () => call(auth.UserGrantRole, request)));
+    (joinedLate.includes(role) ? late : early).push(grantStep(call, { user: name, role }));
+  }
+  if (leftEarly.length + joinedLate.length > 0) {
+    const temporary = await planTemporaryRole(call, { user: name, present, roles, joinedLate, plans });
+    early.push(...temporary.early);
+    late.push(...temporary.late);
   }
   // Deleting a role also revokes it from its users, so such a role needs no step here.
-  const revoked = present.filter((one) => !roles.includes(one) && file.roles.get(one) !== "absent");
+  const revoked = present.filter((one) => !roles.includes(one) && !plans.deleted.includes(one));
   // The role root goes last, since the command may be running with it.
   for (const role of revoked.toSorted((a, b) => Number(a === "root") - Number(b === "root"))) {
     const request = pb.AuthUserRevokeRoleRequest.create({ name, role });
-    removals.push(step(`revoke the role ${role} from ${name}`, () => callLater(auth.UserRevokeRole, request)));
+    const revoke = step(`revoke the role ${role} from ${name}`, () => callLater(auth.UserRevokeRole, request));
+    (leftEarly.includes(role) ? early : late).push(revoke);
   }
-  return { additions, removals };
+  return { early, late };
+}
+
+interface MovingUser {
+  readonly user: string;
+  /** Its roles before and after. */
+  readonly present: readonly string[];
+  readonly roles: readonly string[];
+  readonly joinedLate: readonly string[];
+  readonly plans: RolePlans;
+}
+
+/** Returns no steps if the user keeps its access without such a role. */
+async function planTemporaryRole(
+  call: Call,
+  { user, present, roles, joinedLate, plans }: MovingUser,
+): Promise<UserChanges> {
+  const list = async (names: readonly string[], select: (changes: RoleChanges) => readonly authpb.Permission[]) => {
+    const lists = [];
+    for (const role of names) {
+      const changes = plans.changes.get(role);
+      lists.push(changes ? select(changes) : (await call(auth.RoleGet, pb.AuthRoleGetRequest.create({ role }))).perm);
+    }
+    return lists.flat();
+  };
+  const wanted = selectEndangered({
+    before: await list(present, (changes) => changes.present),
+    after: await list(roles, (changes) => changes.wanted),
+    held: await list(
+      roles.filter((role) => !joinedLate.includes(role)),
+      listLasting,
+    ),
+  });
+  if (wanted.length === 0) return { early: [], late: [] };
+  const role = plans.freeNames.next().value;
+  const { additions } = await planRole(call, { name: role, wanted, exists: false });
+  return { early: [...additions, grantStep(call, { user, role })], late: [deleteRoleStep(call, role)] };
 }
 
 /** Setting a password, even the same one, invalidates the user's tokens. So it is compared first. */

@@ -1,7 +1,7 @@
 import { includesAccess, isSameRange, planReplacement } from "../../store/auth/index.ts";
 import { authpb, etcdserverpb as pb, services } from "../../wire/protobuf/index.ts";
 import type { Step } from "../cluster/steps.ts";
-import { type Call, type Changes, step } from "./steps.ts";
+import { type Call, step } from "./steps.ts";
 
 type Permission = authpb.Permission;
 
@@ -13,13 +13,20 @@ interface WantedRole {
   readonly exists: boolean;
 }
 
+export interface RoleChanges extends Pick<WantedRole, "wanted" | "exists"> {
+  readonly present: readonly Permission[];
+  /** After these steps, the role has its present and its wanted permissions. */
+  readonly additions: readonly Step[];
+  readonly removals: readonly Step[];
+}
+
 /** The changes that give a role exactly these permissions. */
-export async function planRole(call: Call, { name, wanted, exists }: WantedRole): Promise<Changes> {
+export async function planRole(call: Call, { name, wanted, exists }: WantedRole): Promise<RoleChanges> {
   const add = step(`add the role ${name}`, () => call(auth.RoleAdd, pb.AuthRoleAddRequest.create({ name })));
   const additions = exists ? [] : [add];
   const removals: Step[] = [];
   // The role root has all permissions, whatever is granted to it.
-  if (name === "root") return { additions, removals };
+  if (name === "root") return { wanted, exists, present: [], additions, removals };
   const read = async () => (await call(auth.RoleGet, pb.AuthRoleGetRequest.create({ role: name }))).perm;
   const grant = (perm: Permission) =>
     call(auth.RoleGrantPermission, pb.AuthRoleGrantPermissionRequest.create({ name, perm }));
@@ -46,7 +53,7 @@ export async function planRole(call: Call, { name, wanted, exists }: WantedRole)
     revoked.push(perm);
     removals.push(step(`revoke ${formatPermission(perm)} from the role ${name}`, () => revoke(perm)));
   }
-  return { additions, removals };
+  return { wanted, exists, present, additions, removals };
 }
 
 function formatPermission({ key, permType, rangeEnd }: Permission): string {

@@ -6,15 +6,6 @@ export type Call = <Request, Response>(
   request: Request,
 ) => Promise<Response>;
 
-/**
- * The changes of a role or a user. All additions of a file run before any removal, so a client keeps the access that it
- * has before and after, even if that moves to another role.
- */
-export interface Changes {
-  readonly additions: readonly Step[];
-  readonly removals: readonly Step[];
-}
-
 export function step(text: string, run: () => Promise<unknown>): Step {
   return { text, run: () => run().then(() => undefined) };
 }

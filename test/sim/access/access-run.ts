@@ -35,7 +35,13 @@ const keptAccess = [
   "roles: { a: [{ access: read, key: /app/ }, { access: read, prefix: /app/ }], b: [] }",
   "roles: { a: [{ access: write, prefix: /app/ }], b: [{ access: read, prefix: /app/ }] }",
   "roles: { a: [{ access: read, prefix: / }], b: [{ access: write, prefix: /app/ }] }",
-].map((roles) => `${roles}\nusers: { keeper: { keepPassword: true, roles: [a, b] } }`);
+]
+  .map((roles) => `${roles}\nusers: { keeper: { keepPassword: true, roles: [a, b] } }`)
+  .concat(
+    // Between these two, the permission moves to another role while the user does.
+    "roles: { a: [{ access: read, prefix: /app/ }], b: [{ access: read, prefix: /other/ }] }\nusers: { keeper: { keepPassword: true, roles: [a] } }",
+    "roles: { a: [{ access: read, prefix: /other/ }], b: [{ access: read, prefix: /app/ }] }\nusers: { keeper: { keepPassword: true, roles: [b] } }",
+  );
 
 export class AccessRun {
   readonly world: World;
