@@ -21,7 +21,7 @@ const runningClusterFlags: readonly Flag[] = [
   {
     name: "running-endpoints",
     kind: "strings",
-    help: "Endpoints of the running cluster, used to report how many revisions the snapshot is missing",
+    help: "Endpoints of the running cluster, whose revision and authentication are checked; one must respond",
   },
   {
     name: "disable-auth",

@@ -231,7 +231,10 @@ function shellLine(words: readonly string[]): string {
 /** The timeout of each request is short, because the cluster may no longer exist. */
 const requestTimeoutMs = 3_000;
 
-/** Reports and returns the revision of the cluster to be replaced, if any of its members can be reached. */
+/**
+ * Reports and returns the revision of the cluster to be replaced; undefined without `--running-endpoints`.
+ * @throws {Error} if none of them responds
+ */
 async function reportLostRevisions(
   revision: bigint,
   invocation: CliInvocation,
@@ -248,8 +251,8 @@ async function reportLostRevisions(
     );
     return now;
   } catch (error) {
-    report(`cannot query the running cluster: ${errorMessage(error)}`);
-    return undefined;
+    const advice = "to restore without checking its revision and authentication, omit --running-endpoints";
+    throw new Error(`cannot query the running cluster: ${errorMessage(error)}; ${advice}`, { cause: error });
   }
 }
 
@@ -260,12 +263,16 @@ async function checkAuth(path: string, invocation: CliInvocation, report: (line:
   const users = accounts.userNames().map((name) => escapeControls(name));
   report(`authentication will be ${accounts.isEnabled ? `on, with the snapshot's users: ${users.join(", ")}` : "OFF"}`);
   if (accounts.isEnabled || flags.bool("disable-auth") || flags.list("running-endpoints").length === 0) return;
-  // `reportLostRevisions` has reported why the cluster cannot be queried.
-  const isEnabled = await requiresLogin(flags).catch(() => false);
+  const isEnabled = await requiresLogin(flags).catch((cause: unknown) => {
+    const advice = "the snapshot has it disabled; to restore it anyway, add --disable-auth";
+    throw new Error(`cannot tell whether the running cluster has authentication: ${errorMessage(cause)}; ${advice}`, {
+      cause,
+    });
+  });
   if (isEnabled) rejectDisabling({ before: "on", after: "off" });
 }
 
-/** A login without a name shows this in every release. Upstream 3.4 has no AuthStatus. */
+/** A login without a name shows this in every release. Upstream 3.4 has no AuthStatus. @throws {Error} */
 async function requiresLogin(flags: CliInvocation["flags"]): Promise<boolean> {
   const endpoints = flags.list("running-endpoints");
   const client = new LightClient({ endpoints, whenUnreachable: "fail", ...chooseTls(flags) });
@@ -274,7 +281,11 @@ async function requiresLogin(flags: CliInvocation["flags"]): Promise<boolean> {
     .unary(Authenticate, Authenticate.request.create(), { timeoutMs: requestTimeoutMs })
     .then(
       () => true,
-      (error: unknown) => errorMessage(error) === etcdErrors.AuthFailed.message,
+      (error: unknown) => {
+        if (errorMessage(error) === etcdErrors.AuthFailed.message) return true;
+        if (errorMessage(error) === etcdErrors.AuthNotEnabled.message) return false;
+        throw error;
+      },
     )
     .finally(() => client.close());
 }

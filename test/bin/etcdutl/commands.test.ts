@@ -104,8 +104,8 @@ test("the restore of a cluster prints a command for every member, with a new tok
   const again = await etcdutl(...args, "--script-dir", scripts);
   assert.deepEqual([again.exit, /already exists and will not be overwritten/.test(again.stderr)], [1, true]);
   const unreachable = await etcdutl(...args, "--running-endpoints", "127.0.0.1:1");
-  assert.equal(unreachable.exit, 0);
-  assert.match(unreachable.stderr, /cannot query the running cluster: /);
+  assert.deepEqual([unreachable.exit, unreachable.stdout], [1, ""]);
+  assert.match(unreachable.stderr, /cannot query the running cluster: .*omit --running-endpoints/);
   const shared = await etcdutl("cluster", "restore", path, "--initial-cluster", "a=http://h:1,b=http://h:1");
   assert.match(shared.stderr, /has http:\/\/h:1 twice/);
 });
