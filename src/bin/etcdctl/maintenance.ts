@@ -152,8 +152,9 @@ export async function migrate({ flags, io }: CliInvocation): Promise<void> {
   io.stdout.write("using default transformer\n");
   try {
     const leavesOutTtls = flags.bool("no-ttl");
-    const migrate = () => migrateV2Keys({ dataDir, leavesOutTtls }, memberTools(io));
-    await actAs(await findDataOwner(dataDir), migrate);
+    const migrate = () => migrateV2Keys({ dataDir, walDir: flags.text("wal-dir"), leavesOutTtls }, memberTools(io));
+    const { keys, revision } = await actAs(await findDataOwner(dataDir), migrate);
+    io.stderr.write(`migrated ${keys} keys up to revision ${revision}; both numbers must be the same on all members\n`);
   } catch (error) {
     throw new CliError(exitCodes.error, errorMessage(error));
   }

@@ -1,6 +1,12 @@
 import { badArguments, CliError, type CliInvocation, exitCodes, goQuoteText } from "../../platform/cli/index.ts";
 import type { Backend } from "../../store/backend/index.ts";
-import { acquireDataDir, exists, type MemberTools, openBackendInPlace } from "../../store/datadir/index.ts";
+import {
+  acquireDataDir,
+  exists,
+  hasUnappliedWrites,
+  type MemberTools,
+  openBackendInPlace,
+} from "../../store/datadir/index.ts";
 import { memberPaths } from "../../store/datadir/layout/index.ts";
 import { compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { createRevisionImporter, openStore } from "../../store/mvcc/index.ts";
@@ -35,6 +41,8 @@ const { KeyValue } = mvccpb;
 
 interface V2Migration {
   readonly dataDir: string;
+  /** Empty if the WAL is in the data directory. */
+  readonly walDir: string;
   /** Skips keys with a TTL. */
   readonly leavesOutTtls: boolean;
 }
@@ -44,11 +52,14 @@ const pageCacheBytesMax = 1 << 20;
 
 /**
  * Copies the keys of the v2 store of a stopped member to its key space, with their indexes as revisions, as `etcdctl
- * migrate` of 3.4 does. The copy is atomic. Returns the number of keys.
+ * migrate` of 3.4 does. The copy is atomic. Returns the number of keys, and the last one's revision.
  * @throws {Error} with a single-line message
  */
-export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, tools: MemberTools): Promise<number> {
-  const { store, upstreamStore } = memberPaths(dataDir);
+export async function migrateV2Keys(
+  { dataDir, walDir, leavesOutTtls }: V2Migration,
+  tools: MemberTools,
+): Promise<{ readonly keys: number; readonly revision: number }> {
+  const { store, upstreamStore, wal } = memberPaths(dataDir, walDir);
   if (!(await exists(store))) {
     throw new Error(
       (await exists(upstreamStore))
@@ -56,16 +67,22 @@ export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, too
         : `${dataDir} holds no member of this etcd: ${store} does not exist`,
     );
   }
+  if (!(await exists(wal))) throw new Error(`${wal} does not exist; if the WAL is in another directory, set --wal-dir`);
   const lock = await acquireDataDir(dataDir, tools);
   try {
     const backend = await openBackendInPlace(dataDir, tools);
     try {
       await rejectKeys(backend, dataDir, tools);
+      if (await hasUnappliedWrites({ backend, wal }, tools)) {
+        throw new Error(
+          `Cannot migrate ${dataDir}: its WAL has writes that are not applied, so it would get other keys than its peers; stop the clients, start the members, stop them cleanly, and try again. If others are migrated already, replace this member instead`,
+        );
+      }
       const v2 = await loadV2Store({ backend, nowNs: () => unixNs(tools.clock) });
       const keys = listV2Keys(v2).filter(({ expires }) => !(expires && leavesOutTtls));
       write(keys, backend);
       await backend.commit({ sync: true });
-      return keys.length;
+      return { keys: keys.length, revision: keys.at(-1)?.modifiedIndex ?? 1 };
     } finally {
       await backend.close();
     }

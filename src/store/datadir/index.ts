@@ -42,7 +42,7 @@ export {
 export { replaceMember, resumeReplacement } from "./replace-member.ts";
 export { firstMembers, parseFirstMembers, restoreAsOwner } from "./restore-member.ts";
 export { type AuthState, readSnapshotAuth } from "./snapshot-auth.ts";
-export { openBackendInPlace } from "./stopped-backend.ts";
+export { hasUnappliedWrites, openBackendInPlace } from "./stopped-backend.ts";
 export { checkHash, hashOfFile, type StoreStatus, statusOf, summarizeFile } from "./store-file.ts";
 export { readMemberAccounts, readSnapshotAccounts, type StoredAccounts } from "./stored-accounts.ts";
 export { readReachedRevision } from "./stored-revision.ts";

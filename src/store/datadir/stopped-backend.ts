@@ -1,10 +1,13 @@
 // Opening a backend cuts LevelDB's logs at a gap, and deletes the segments that the rest described. A member then
 // replays its WAL. An offline tool does not, so it checks first that nothing would be dropped.
 
+import type { Entry } from "../../raft/index.ts";
 import { type Backend, findBackendGap, inspectBackend, NewerFormatError, openLevelBackend } from "../backend/index.ts";
-import { SnapshotFiles } from "../wal/index.ts";
+import { decodeLogRequest } from "../snapshot/index.ts";
+import { readPastDamage, SnapshotFiles } from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { memberPaths } from "./layout/index.ts";
+import { isWrite } from "./written-since-restore.ts";
 
 interface StoppedBackend {
   readonly store: string;
@@ -45,4 +48,21 @@ export async function openBackendInPlace(dataDir: string, tools: MemberTools): P
     isAnnounced = true;
   };
   return openLevelBackend({ path: store, disk: tools.disk, onMigration });
+}
+
+/**
+ * Whether the WAL has entries that would still change the backend's data, or may have lost such entries. They need not
+ * be committed here: the other members may have applied them. @throws {WalMissingError}
+ */
+export async function hasUnappliedWrites(
+  { backend, wal }: { readonly backend: Backend; readonly wal: string },
+  { disk, clock }: MemberTools,
+): Promise<boolean> {
+  const { entries, loss } = await readPastDamage(disk, { dir: wal, clock, start: backend.consistentIndex });
+  return loss === "entries" || entries.some((entry) => isWrite(entry) || expiresV2Keys(entry));
+}
+
+function expiresV2Keys(entry: Entry): boolean {
+  const found = decodeLogRequest(entry);
+  return found?.kind === "v2" && found.request.method === "SYNC";
 }

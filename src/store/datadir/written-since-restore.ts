@@ -34,7 +34,7 @@ export async function isWrittenSinceRestore(
 }
 
 /** Whether the entry changes data. Elections, member starts, logins and health checks do not count. */
-function isWrite(entry: Entry): boolean {
+export function isWrite(entry: Entry): boolean {
   if (entry.type !== EntryType.normal) return true;
   const found = decodeLogRequest(entry);
   if (found === undefined) return false;

@@ -1,6 +1,8 @@
 // `etcdctl migrate` turns v2 keys into the same v3 keys as upstream's of 3.4.
 
 import assert from "node:assert/strict";
+import { cp, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
@@ -48,4 +50,34 @@ test("v2 keys become the same v3 keys as with upstream etcdctl", async (t) => {
   );
   assert.ok(Array.isArray(migrated[0]!.keys) && migrated[0]!.keys.length > 3);
   assert.deepEqual(migrated[0], migrated[1]);
+});
+
+test("a member whose backend lacks writes of its WAL is refused until it has applied them", async (t) => {
+  const [dataDir, aside] = [await temporaryDirectory(t), await temporaryDirectory(t)];
+  const [store, wal] = [join(dataDir, "member/store"), join(aside, "wal")];
+  const runMember = async (...keys: readonly string[]): Promise<void> => {
+    const { server } = await startOn(t, "appliance", dataDir, ["--enable-v2", "--wal-dir", wal]);
+    for (const key of keys) {
+      const response = await fetch(`http://${server.endpoint}/v2/keys/${key}?value=1`, { method: "PUT" });
+      assert.equal(response.status, 201, await response.text());
+    }
+    await server.stop();
+  };
+  const [program, ...first] = ownCommand("etcdctl");
+  const run = (...flags: string[]) => runCommand(program, [...first, "migrate", "--data-dir", dataDir, ...flags]);
+  // A killed member has the backend of its last commit, and a WAL with later entries.
+  await runMember("a");
+  await cp(store, join(aside, "store"), { recursive: true });
+  await runMember("b");
+  await rm(store, { recursive: true });
+  await rename(join(aside, "store"), store);
+
+  const refused = await run("--wal-dir", wal);
+  assert.equal(refused.exit, 1);
+  assert.match(refused.stderr, /its WAL has writes that are not applied.*start the members/);
+  assert.match((await run()).stderr, /set --wal-dir/);
+  await runMember();
+  const { exit, stderr } = await run("--wal-dir", wal);
+  assert.equal(exit, 0, stderr);
+  assert.match(stderr, /^migrated 2 keys up to revision \d+/);
 });
