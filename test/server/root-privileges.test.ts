@@ -138,7 +138,13 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     await succeeds("etcdutl", "defrag", "--data-dir", data);
     await succeeds("etcdutl", "hashkv", join(data, "member/store"));
     await succeeds("etcdutl", "export", data, "--data-dir", join(tree.path, "private/exported"));
+    await succeeds("etcdutl", "check", "v2store", "--data-dir", data);
     assert.deepEqual(ownersIn(data), [otherUid]);
+
+    const ofRoot = join(data, "member/snap/00000000000000ff-00000000000000ff.snap");
+    writeFileSync(ofRoot, "", { mode: 0o600 });
+    assert.match((await run("etcdutl", "check", "v2store", "--data-dir", data)).stderr, /permission denied/);
+    unlinkSync(ofRoot);
 
     const link = tree.link("data/fixtures", etc);
     const flags = loneMemberFlags(await freeAddress(), await freeAddress());

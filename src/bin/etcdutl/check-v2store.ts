@@ -2,12 +2,14 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+import { actAs } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import {
   type CopiedLog,
   copyDatabases,
   copyLog,
   exists,
+  findDataOwner,
   isUsersV2Request,
   memberTools,
   rejectLinksIn,
@@ -20,7 +22,8 @@ import { asCliError } from "./output.ts";
 export async function run({ flags, io }: CliInvocation): Promise<void> {
   const paths = memberPaths(flags.text("data-dir"), flags.text("wal-dir"));
   await rejectLinksIn(flags.text("data-dir"), flags.text("wal-dir")).catch(asCliError);
-  const content = await readV2Content(paths, memberTools(io)).catch(asCliError);
+  const owner = await findDataOwner(flags.text("data-dir")).catch(asCliError);
+  const content = await actAs(owner, () => readV2Content(paths, memberTools(io))).catch(asCliError);
   const finding = describeV2Content(content);
   if (finding !== undefined) throw new CliError(exitCodes.error, finding);
   io.stdout.write("No custom content found in both v2store and WAL records.\n");
