@@ -1,6 +1,7 @@
 // The next steps after the file is written. Pure functions.
 
 import { shellQuote } from "../../platform/base/index.ts";
+import { findBackupUnits } from "../backup/backup-service.ts";
 import { quotedValue } from "../settings/edit-conf.ts";
 import { findUnitName } from "../unit-name.ts";
 import { isOnNetwork } from "./exposure.ts";
@@ -38,6 +39,7 @@ export function nextSteps(written: Written): string[] {
         plan.hosts.length === 1
           ? start
           : `${start}    # on every machine; the cluster is ready once a quorum is running`,
+        ...otherBackups(written),
         ...login,
         `${see(own.address)} --cluster`,
       ];
@@ -60,6 +62,13 @@ export function nextSteps(written: Written): string[] {
 export function startCommand(file: string): string {
   const unit = findUnitName(file);
   return unit === undefined ? `etcd --config-file ${file}` : `systemctl enable --now ${unit}`;
+}
+
+/** A machine that only gets files runs no `init`, which would enable its backups. */
+function otherBackups({ file, otherFiles, secured, isRecommended }: Written): string[] {
+  const timer = findBackupUnits(file)?.timer;
+  const isCopied = otherFiles.size > 0 || (secured?.copyCommands.size ?? 0) > 0;
+  return isRecommended && isCopied && timer ? [`systemctl enable --now ${timer}    # on the other machines`] : [];
 }
 
 function otherHosts(plan: ClusterPlan, { otherFiles, secured, isRecommended }: Written): string[] {

@@ -9,7 +9,7 @@ import { type Plan, recommendSettings } from "./plan.ts";
 
 export interface Recommendation {
   readonly settings: ConfValues;
-  /** Whether the plan begins a cluster, which then gets daily backups. */
+  /** Whether the plan sets up a new member, which then gets daily backups. */
   readonly startsBackups: boolean;
 }
 
@@ -34,7 +34,7 @@ export async function recommend(plan: Plan, { isWanted, old }: Situation): Promi
   const hasData = existing.size > 0 && (await isOccupied(join(plan.dataDir, "member")).catch(() => true));
   if (plan.kind === "join") {
     const kept = keep(formerVariable, "ETCD_READABLE_JOURNAL", "ETCD_AUTO_COMPACTION_RETENTION");
-    return { settings: new Map([...kept, ...(isWanted ? recommended : [])]), startsBackups: false };
+    return { settings: new Map([...kept, ...(isWanted ? recommended : [])]), startsBackups: !hasData };
   }
   const comparison = { existing, joined: undefined, otherHostsDirectory: "", isExact: false, isTokenGenerated: true };
   const isExisting = hasData || (existing.size > 0 && (await isInstalled(plan, comparison)));

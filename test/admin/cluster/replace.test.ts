@@ -1,11 +1,12 @@
 // `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.full.test.ts
 // interrupts it.
 import assert from "node:assert/strict";
-import { appendFileSync, globSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { Load } from "../../support/cluster/load.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
@@ -49,6 +50,25 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
   const looked = await operator.run(...replace, "--dry-run");
   assert.match(looked.stdout, /^ {2}1\. remove the dead member m3 .* from the cluster/m, looked.stderr);
   assert.match(looked.stdout, /^Note: these settings are dropped: ETCD_FORCE_NEW_CLUSTER$/m);
+  await t.test("a member that replaces or joins gets a daily backup, unless that is declined", async () => {
+    const bin = await temporaryDirectory(t);
+    writeFileSync(join(bin, "systemctl"), '#!/bin/sh\ncase "$*" in show*.timer) echo LoadState=loaded ;; esac\n', {
+      mode: 0o755,
+    });
+    const withUnits = new Operator(t, { PATH: `${bin}:${process.env.PATH}` });
+    // Only a settings file in this directory has units. A dry run does not write it.
+    const machine = ["--file=/etc/etcd/dry-run.conf", "--data-dir", join(bin, "data"), "--address", machines.hosts[2]!];
+    const plan = async (...args: string[]): Promise<string> => {
+      const flags = [...machine, ...machines.ports, "--endpoints", members[0]!.endpoint, "--skip-check", "--dry-run"];
+      const { exit, stdout, stderr } = await withUnits.run("init", ...args, ...flags);
+      assert.equal(exit, 0, stderr);
+      return stdout;
+    };
+    for (const how of [["--replace=m3"], ["--join", "--name=m3"]]) {
+      assert.match(await plan(...how), /enable the daily backup/);
+      assert.doesNotMatch(await plan(...how, "--recommended=false"), /daily backup/);
+    }
+  });
   const replacing = operator.begin(...replace);
   await replacing.until(/start it: etcd --config-file/, 60_000);
   replacing.kill("SIGKILL");

@@ -284,7 +284,7 @@ export const init: Command = {
   long: `Writes a settings file with every setting and its comment, checks it like etcd --check-config, and prints the next steps.
 Without --single, --cluster, --join or --proxy it prompts at the terminal. --force replaces an edited file and keeps a timestamped copy.
 Operands such as ETCD_ENABLE_V2=true add settings. In a URL, {address} stands for the machine's address.
-A new cluster or single member gets ETCD_READABLE_JOURNAL=true, ETCD_AUTO_COMPACTION_RETENTION=24h and a daily backup.
+A new cluster or single member gets ETCD_READABLE_JOURNAL=true and ETCD_AUTO_COMPACTION_RETENTION=24h, and every new member a daily backup.
 A new proxy gets ETCD_READABLE_JOURNAL=true, and its own URL as ETCD_ADVERTISE_CLIENT_URLS. --recommended=false omits all that.
 A machine that is already set up keeps what it has, and a joining member never gets a retention of its own.
 For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.

@@ -516,9 +516,13 @@ test("the daily backup is enabled for a new cluster, also after an interruption,
   const joining = { ...plan, kind: "join", address: "127.0.0.2", learner: false, add: false } as const;
   assert.deepEqual(await recommend(joining, { old: undefined, isWanted: true }), {
     settings: new Map([["ETCD_READABLE_JOURNAL", "true"]]),
-    startsBackups: false,
+    startsBackups: true,
   });
+  const joins = async (old?: MachineConfig, isWanted?: boolean) =>
+    (await recommend(joining, { old, isWanted })).startsBackups;
+  assert.deepEqual([await joins(), await joins(bare), await joins(undefined, false)], [true, true, false]);
   mkdirSync(join(place, "member/wal"), { recursive: true });
+  assert.equal(await joins(bare), false);
   assert.deepEqual([await starts(), await starts(recommended), await starts(recommended, true)], [true, false, false]);
 });
 

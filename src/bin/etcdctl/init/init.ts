@@ -1,4 +1,5 @@
 import { isAbsolute } from "node:path";
+import { defaultBackups, planBackupSetup } from "../../../admin/backup/cluster-backups.ts";
 import { filesIn } from "../../../admin/certs/holder-files.ts";
 import { certificateDirectory, readMemberSettings } from "../../../admin/certs/host-settings.ts";
 import { ClusterAccess } from "../../../admin/cluster/cluster-access.ts";
@@ -77,9 +78,13 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   }
   const access = new ClusterAccess(await readConnectOptions(invocation));
   const readPlan = (former: MemberReport | undefined): JoinPlan => readReplacementPlan(flags, former);
-  await confirmAndRun(invocation, () =>
-    prepareReplacement(access, { ...readSetupOptions(invocation), name, readPlan }),
-  );
+  const options = readSetupOptions(invocation);
+  await confirmAndRun(invocation, async () => {
+    const task = await prepareReplacement(access, { ...options, name, readPlan });
+    // A member that is replaced already keeps what it has, since scripts repeat the command.
+    if (task.steps.length === 0 || !flags.bool("recommended")) return task;
+    return { ...task, steps: [...task.steps, ...(await planBackupSetup(defaultBackups, options))] };
+  });
 }
 
 /** Returns this machine's existing settings for that member, so that it keeps its data directory by default. */
