@@ -31,7 +31,9 @@ export function planLog(facts: Facts, cluster: ClusterFacts): LogStep | Obstacle
   const isManual = !isAutomatic || cluster.isMixed;
   const isAlone = cluster.peers.length === 0;
   // The vote of a single member does not matter, and a WAL that merely ends early has nothing more to give.
-  if (log.opens && (isManual || forcedBy === "flag" || (isAlone && log.loss !== "entries"))) return { kind: "keep" };
+  const isHarmless = isAlone && log.loss !== "entries";
+  if (log.opens && (!isAutomatic || forcedBy === "flag" || isHarmless)) return { kind: "keep" };
+  // Upstream members report no position, so beside them nothing can be shown to be safe.
   const step = (hasIds && !isManual ? proveSafe(own, facts.backend, cluster) : undefined) ?? acceptLoss(own, cluster);
   if (step !== undefined) return step;
   const remedy = chooseRemedy(facts, cluster);

@@ -178,16 +178,10 @@ const rules: Record<string, (facts: Facts, decision: Decision) => boolean> = {
     return otherVoters(facts).every((one) => typeof one !== "string" && one.term <= term);
   },
   "a damaged WAL is cut off only if that is harmless or the operator's choice": (facts, decision) => {
-    const { log, isAutomatic, forcedBy, cluster } = facts;
+    const { log, isAutomatic, forcedBy } = facts;
     const cuts = decision.kind === "repair" ? decision.log.kind === "keep" : ["start", "run"].includes(decision.kind);
     if (log.kind !== "damaged" || !cuts) return true;
-    return (
-      log.opens &&
-      (!isAutomatic ||
-        forcedBy === "flag" ||
-        (!forcedBy && cluster!.isMixed) ||
-        (isAlone(facts) && log.loss !== "entries"))
-    );
+    return log.opens && (!isAutomatic || forcedBy === "flag" || (isAlone(facts) && log.loss !== "entries"));
   },
   "diverged data is replaced only by a majority's": ({ backend, cluster }, plan) =>
     backend.kind !== "diverged" ||
