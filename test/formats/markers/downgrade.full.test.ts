@@ -29,7 +29,9 @@ for (const [name, refuses] of Object.entries(isPending)) {
     const current = { command: ownCommand("etcd"), row, built, original: new DataFiles(built) };
     const outcome = row.changedTo ?? row.outcome;
     await checkStart(t, current, outcome);
-    const expected = refuses ? { kind: "exits", cause: /REPLACING is damaged/, kept: "untouched" } : outcome;
+    // A start that waits changes nothing, and release 1.4 prints its own remedies.
+    const continued = outcome.kind === "waits" ? row.outcome : outcome;
+    const expected = refuses ? { kind: "exits", cause: /REPLACING is damaged/, kept: "untouched" } : continued;
     await checkStart(t, { ...current, command: previous }, expected as Outcome);
     await checkStart(t, current, outcome);
   });

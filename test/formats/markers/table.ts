@@ -258,12 +258,14 @@ const faults: Row[] = [
     base: "three",
     steps: [pending(diverged)],
     outcome: waits("repairing", "start-others", "salvage"),
+    changedTo: waits("repairing", "start-others", "salvage", "replace"),
   },
   {
     name: "REPAIRING: diverged, without a checksum",
     base: "three",
     steps: [mark("REPAIRING", withoutChecksum(diverged))],
     outcome: waits("repairing", "start-others", "salvage"),
+    changedTo: waits("repairing", "start-others", "salvage", "replace"),
   },
   {
     name: "REPAIRING: diverged, with repair off",
@@ -284,6 +286,7 @@ const faults: Row[] = [
     base: "three",
     steps: [pending(logLost)],
     outcome: waits("repairing", "start-others", "salvage"),
+    changedTo: waits("repairing", "start-others", "salvage", "replace"),
   },
   {
     name: "REPAIRING: log lost, on a single member",
@@ -296,6 +299,7 @@ const faults: Row[] = [
     base: "three",
     steps: damagedPending,
     outcome: waits("repairing", "start-others", "salvage"),
+    changedTo: waits("repairing", "start-others", "salvage", "replace"),
   },
   {
     name: "REPAIRING: damaged, on a single member",
@@ -466,6 +470,7 @@ const losses: Row[] = [
     base: "three",
     steps: [damageWalEnd, mark("ACCEPT-LOSS-10")],
     outcome: waits("repairing", "start-others", "salvage"),
+    changedTo: waits("repairing", "start-others", "salvage", "replace"),
   },
 ];
 

@@ -27,7 +27,9 @@ export function describeObstacle(
 ): DataStatus {
   const { log } = context;
   const cause = describeFaults(context);
-  const isCuttable = log.kind === "damaged" && log.opens && remedy.kind === "accept-loss";
+  // The remedy is a text in a mixed cluster that cannot elect a leader without this member.
+  const last = remedy.kind === "start" ? remedy.otherwise : remedy;
+  const isCuttable = log.kind === "damaged" && log.opens && (last.kind === "accept-loss" || last.kind === "text");
   const note = isCuttable ? "; with ETCD_AUTO_REPAIR=false, a member always cuts off a damaged end of its WAL" : "";
   const text = formatRemedy(remedy, context) + note;
   const advice = { remedy: text, action: remedy };
@@ -75,7 +77,7 @@ export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
     case "free-space":
       return `make sure that ${humanBytes(remedy.bytes)} are free on the disk of ${dirs.store}`;
     case "start":
-      return `start ${formatNames(remedy.members)}; if that is impossible, ${formatRemedy(remedy.otherwise, context)}`;
+      return `start ${formatNames(remedy.members)}; if that is impossible, ${formatWithoutSilent(remedy.otherwise, context)}`;
     case "accept-loss":
       return `${formatUpgrade(remedy)}continue without any writes after log index ${remedy.index} that cannot be read: on ${name}, run: touch ${quote(markerNames.acceptLoss + remedy.index)}`;
     case "recover":
@@ -83,6 +85,13 @@ export function formatRemedy(remedy: Remedy, context: RemedyContext): string {
     case "salvage":
       return `${formatSalvage(remedy, context)}; or ${restoreRemedy}`;
   }
+}
+
+/** This member's list may be outdated or incomplete, so the silent members may have left a cluster that is healthy. */
+function formatWithoutSilent(remedy: Remedy, context: RemedyContext): string {
+  if (remedy.kind === "replace") return formatRemedy(remedy, context);
+  const replace = formatRemedy({ kind: "replace" }, { ...context, others: [] });
+  return `but the cluster has a quorum with other members, ${replace}; without a quorum, ${formatRemedy(remedy, context)}`;
 }
 
 function formatUpgrade({ outdated }: Remedy & { readonly kind: "accept-loss" }): string {
