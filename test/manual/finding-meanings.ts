@@ -180,7 +180,8 @@ export const doctorMeanings = {
     see: "[Repair](../how-to/repair.md#when-a-member-needs-you)",
   },
   "data-kept": {
-    meaning: "A snapshot has replaced a backend that may have had the only copy of some writes. It is kept at `path`",
+    meaning:
+      "A snapshot or a repair has replaced a backend that may have had the only copy of some writes. It is kept at `path`",
     see: "[Repair](../how-to/repair.md#a-member-has-kept-its-backend)",
   },
   "data-repaired": "The member had `repairs` in the last seven days, the last one for `reason`",

@@ -190,7 +190,7 @@ export const memberConditionCatalog = {
   "data-failing-disk": describeData("its disk is failing"),
   "data-kept": (p: { path: string }) => ({
     severity: "warning",
-    text: "has kept its former backend: the leader could not show that it has all writes of this member",
+    text: "has kept its former backend: it may have writes that the other members lack",
     remedy: `if other members were reverted to older copies, see the manual's how-to/repair.md; otherwise run rm -r ${shellQuote(p.path)} on its machine`,
   }),
   "data-repaired": (p: { repairs: number; reason: string }) => ({

@@ -3,16 +3,16 @@ import type { Disk } from "../../platform/base/index.ts";
 import { isStoreEntry } from "./databases.ts";
 
 /** Where a replaced store is kept: beside its directory, or inside if that is a mount point or a symbolic link. */
-export function listAsidePaths(path: string): readonly [beside: string, inside: string] {
-  return [`${path}.damaged`, `${path}/damaged`];
+export function listAsidePaths(path: string, label = "damaged"): readonly [beside: string, inside: string] {
+  return [`${path}.${label}`, `${path}/${label}`];
 }
 
 /**
  * Durably moves the files of a closed store out of the way, and returns their directory if there were any. No earlier
  * store may be there. If a crash interrupts this function, it must be called again before the store is opened.
  */
-export async function moveAside(disk: Disk, path: string): Promise<string | undefined> {
-  const [beside, inside] = listAsidePaths(path);
+export async function moveAside(disk: Disk, path: string, label?: string): Promise<string | undefined> {
+  const [beside, inside] = listAsidePaths(path, label);
   const names = (await disk.readDirectory(path)).map(({ name }) => name).filter(isStoreEntry);
   if (names.length === 0) return undefined;
   const moveTo = async (kept: string): Promise<string> => {

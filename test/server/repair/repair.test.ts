@@ -29,6 +29,13 @@ test("each kind of fault is repaired without an operator", async (t) => {
       await divergeBackend(m1.dataDir);
       m1.start();
       assert.match(await awaitRepairs(m1, 2), /its keys differ from those of m2, m3/);
+      const { keptBackends = [] } = await awaitCondition(m1, () => true);
+      assert.equal(keptBackends.length, 1);
+      assert.notDeepEqual(listFiles(keptBackends[0]!, ".seg"), []);
+      damageBackend(m1.dataDir);
+      await awaitRepairs(m1, 3);
+      assert.deepEqual((await awaitCondition(m1, () => true)).keptBackends, keptBackends);
+      assert.notDeepEqual(listFiles(keptBackends[0]!, ".seg"), []);
     });
 
     await t.test("a damaged WAL of a running member, which the next start then does not need", async () => {

@@ -188,7 +188,7 @@ const translations: Translations = {
   "data-repairing": describeData("正在修复数据"),
   "data-failing-disk": describeData("磁盘出现故障"),
   "data-kept": (p) => ({
-    text: "已保留原有的后端：无法确认领导者拥有该成员的全部写入",
+    text: "已保留原有的后端：其中可能有其他成员缺少的写入",
     remedy: `如果其他成员曾被还原到较旧的副本，请参阅手册的 how-to/repair.md；否则请在其机器上运行 rm -r ${p.path}`,
   }),
   "data-repaired": (p) => ({

@@ -1,7 +1,8 @@
 // A member that cannot tell whether a leader's snapshot has all its committed entries first copies its backend to
-// `member/store.kept-<index>`. Only an operator deletes such a copy.
+// `member/store.kept-<index>`. A repair moves a diverged backend to a similar name, or to `member/store/kept-*` if that
+// directory has a disk of its own. Only an operator deletes such a copy.
 import { dirname } from "node:path";
-import { type Disk, humanBytes, removeTree } from "../../../platform/base/index.ts";
+import { type Disk, humanBytes, markerNames, removeTree } from "../../../platform/base/index.ts";
 import { type Backend, copyCheckpoint } from "../../../store/backend/index.ts";
 import type { MemberDirs } from "../options/member-deps.ts";
 
@@ -13,12 +14,14 @@ const pollMs = 2_000;
 export class KeptBackends {
   readonly #disk: Disk;
   readonly #dir: string;
+  readonly #store: string;
   #paths: readonly string[] = [];
   #polledAtMs = 0;
 
   constructor({ disk, dirs }: { readonly disk: Disk; readonly dirs: MemberDirs }) {
     this.#disk = disk;
     this.#dir = dirname(dirs.snap);
+    this.#store = dirs.store;
   }
 
   /** As of the last `refresh`. */
@@ -35,9 +38,18 @@ export class KeptBackends {
   }
 
   async refresh(): Promise<void> {
-    const entries = (await this.#disk.exists(this.#dir)) ? await this.#disk.readDirectory(this.#dir) : [];
-    const names = entries.map(({ name }) => name).filter((name) => name.startsWith(keptPrefix));
-    this.#paths = names.sort().map((name) => `${this.#dir}/${name}`);
+    const beside = await this.#list(this.#dir);
+    // Only a repair puts a backend inside the store's directory.
+    const inside = beside.includes(markerNames.repairs) ? await this.#list(this.#store) : [];
+    this.#paths = [
+      ...beside.filter((name) => name.startsWith(keptPrefix)).map((name) => `${this.#dir}/${name}`),
+      ...inside.filter((name) => name.startsWith("kept-")).map((name) => `${this.#store}/${name}`),
+    ];
+  }
+
+  async #list(dir: string): Promise<string[]> {
+    const entries = (await this.#disk.exists(dir)) ? await this.#disk.readDirectory(dir) : [];
+    return entries.map(({ name }) => name).sort();
   }
 
   /** @returns the path of the copy, which is durable @throws {Error} if there is no room for it */

@@ -49,6 +49,12 @@ const ways = {
     await record.setPending({ kind: "log", cause: "test", peers: [] });
     return () => record.install(pending, { term: 7, lossTerm: 7 });
   },
+  "a repair of a diverged backend": async (disk: MemoryDisk) => {
+    const record = recordOn(disk);
+    await record.load();
+    await record.setPending({ kind: "log", backend: "diverged", cause: "test", peers: [] });
+    return () => record.install(pending, { term: 7, lossTerm: 7 });
+  },
   "a repair that release 1.4 has begun": async (disk: MemoryDisk) => {
     await writeFile(disk, "/data/member/REPAIRING", Buffer.from(JSON.stringify({ ...pending, install: "out" })));
     await writeFile(disk, "/data/member/WAL-REBUILT-7", Buffer.alloc(0));
@@ -59,6 +65,8 @@ const ways = {
 for (const [name, begin] of Object.entries(ways)) {
   test(`after any two crashes in ${name}, the files and the state are all old, or all new`, async () => {
     const random = new SeededRandom(testSeed);
+    const kept = `store.kept-diverged-${new ManualClock().wallMs()}`;
+    const old = name.includes("diverged") ? aside.map((path) => path.replace("store.damaged", kept)) : aside;
     const crash = (disk: MemoryDisk) =>
       disk.crashed(random.below(2) ? { unsynced: "kept" } : { unsynced: "torn", random, names: "any" });
     for (let operations = 0, isDone = false; !isDone; operations++) {
@@ -74,7 +82,7 @@ for (const [name, begin] of Object.entries(ways)) {
         const found = [await read(third, inUse), pending?.kind, rebuilt?.term, repairs.length];
         const where = `seed ${testSeed}, crashes at ${operations} and ${later}`;
         if (found[0] === "old" && !isDone) assert.deepEqual(found, ["old", "log", undefined, 0], where);
-        else assert.deepEqual([...found, await read(third, aside)], ["new", "repaired", 7, 1, "old"], where);
+        else assert.deepEqual([...found, await read(third, old)], ["new", "repaired", 7, 1, "old"], where);
       }
     }
   });

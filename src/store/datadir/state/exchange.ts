@@ -67,7 +67,7 @@ export async function finishExchange(place: ExchangePlace): Promise<void> {
   if (cause !== undefined)
     await new MarkerFile(disk, join(dataDir, "member", oldNames.repairing), emptyMarker).remove();
   if (keep !== undefined) {
-    await (cause === undefined ? layout.moveOut(keep) : moveDamagedAside(place, parts));
+    await (cause === undefined ? layout.moveOut(keep) : moveDamagedAside(place, { parts, keep }));
     await writeExchange(place, { ...done, use });
   }
   if (use !== undefined) {
@@ -80,14 +80,14 @@ export async function finishExchange(place: ExchangePlace): Promise<void> {
   else logger?.warn("repaired the member's data", { cause });
 }
 
-/** A repair keeps only the parts that it replaces, under names that the next repair uses again. */
+/** A repair keeps only the parts that it replaces. The label applies to the backend; see `StateRecord.install`. */
 async function moveDamagedAside(
   { disk, dataDir, walDir, logger }: ExchangePlace,
-  parts: Exchange["parts"],
+  { parts, keep }: Pick<Exchange, "parts" | "keep">,
 ): Promise<void> {
   const dirs = memberPaths(dataDir, walDir);
   if (parts.includes("store")) {
-    const path = await moveAside(disk, dirs.store);
+    const path = await moveAside(disk, dirs.store, keep);
     if (path !== undefined) logger?.warn("moved the damaged store aside", { path });
     await disk.syncDirectory(dirs.store);
   }

@@ -159,14 +159,20 @@ export class StateRecord {
     const repairs = await this.#listRepairsWith(cause);
     const pending = { kind: "repaired", cause, peers } as const;
     await this.#fileIn(`${this.dir}/${repaired}`).write({ ...this.state, pending, rebuilt, repairs });
-    await writeExchange(this.#place, {
-      parts,
-      walDir,
-      keep: install === "in" ? undefined : "damaged",
-      use: repaired,
-      cause,
-    });
+    // An earlier release that has begun to move the files has used the label "damaged".
+    const keep = install === undefined ? this.#chooseLabel() : install === "out" ? "damaged" : undefined;
+    await writeExchange(this.#place, { parts, walDir, keep, use: repaired, cause });
     await this.load();
+  }
+
+  /**
+   * The next repair deletes what is labelled "damaged". A diverged backend may have the only copy of writes that a
+   * reverted majority has lost, so it gets a label of its own, and only an operator deletes it.
+   */
+  #chooseLabel(): string {
+    const { pending } = this.state;
+    const isDiverged = pending !== undefined && "backend" in pending && pending.backend === "diverged";
+    return isDiverged ? `kept-diverged-${Math.floor(this.#place.clock.wallMs())}` : "damaged";
   }
 
   async #listRepairsWith(cause: string): Promise<MemberState["repairs"]> {
