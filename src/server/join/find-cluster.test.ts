@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ConfigError } from "../../platform/config/index.ts";
 import { runIn } from "../../platform/config/testing/resolve-in-test.ts";
 import { computeClusterId, initialMembers } from "../../store/membership/index.ts";
-import { findCluster } from "./find-cluster.ts";
+import { type BootstrapDeps, findCluster } from "./find-cluster.ts";
 import type { RunningCluster } from "./peer-queries.ts";
 import { type FakeDepsOptions, fakeDeps, memberOf } from "./testing/fake-deps.ts";
 import { FakeEtcd } from "./testing/fake-etcd.ts";
@@ -143,4 +143,22 @@ test("a member that has lost its data is rejected whenever the running cluster m
   await assert.rejects(findBeside(runningWith("restored"), listed, false), rejected);
   await assert.rejects(findBeside(runningWith("restored"), `${own} --initial-cluster=a=http://a:1`), rejected);
   await assert.rejects(findBeside({ clusterId: 1n, members: [memberOf(7n, "http://a:1")] }, listed, true), /waits for/);
+});
+
+test("a member that lists only itself starts no empty cluster while the members that it knew are silent", async () => {
+  const alone = `${own} --initial-cluster=a=http://a:1`;
+  const start = async (flags: string, known: Partial<BootstrapDeps>, options: FakeDepsOptions = {}) =>
+    findCluster(await runIn({ argv: flags.split(" ") }), { ...fakeDeps(options), ...known });
+  const known = { knownPeerUrls: ["http://b:1"], peersFile: "/data.peers", isTokenChanged: false };
+  const refusal = /none of the members in \/data.peers responds.*delete that file.*--initial-cluster-token/;
+  await assert.rejects(start(alone, known), refusal);
+  await assert.rejects(start(alone, { ...known, isTokenChanged: undefined }), refusal);
+
+  await start(alone, { ...known, isTokenChanged: true });
+  await start(alone, { knownPeerUrls: [] });
+  // All members were wiped, and none of them can serve alone.
+  await start(listed, known);
+  // This member was removed from the cluster.
+  const rest = { clusterId: 9n, members: [memberOf(7n, "http://b:1", "b")] };
+  await start(alone, known, { clusters: { "http://b:1": rest } });
 });

@@ -29,6 +29,8 @@ export interface BootstrapDeps extends JoinDeps {
   readonly sha1: Sha1;
   /** Peer URLs of members that this one knew before it lost its data. */
   readonly knownPeerUrls?: readonly string[];
+  /** The path of the file that lists them, for messages. */
+  readonly peersFile?: string;
   /** Whether --initial-cluster-token differs from the token in the peers file, or undefined if that is unknown. */
   readonly isTokenChanged?: boolean | undefined;
 }
@@ -106,7 +108,13 @@ async function newCluster(
   if (discovery === undefined) {
     const isReplaced = (running: RunningCluster) =>
       hasOtherToken(running, { members, token: initialClusterToken }, deps);
-    await rejectBootstrapped({ ...newMember, peerUrls, isReplaced }, deps);
+    const hasResponse = await rejectBootstrapped({ ...newMember, peerUrls, isReplaced }, deps);
+    // A member that lists others cannot serve without them, but this one would at once serve an empty cluster.
+    if (!hasResponse && listed.length === 1 && peerUrls.length > 0 && deps.isTokenChanged !== true) {
+      throw new BootstrapError(
+        `Cannot start a new cluster: this member has lost its data, and none of the members in ${deps.peersFile} responds (${peerUrls.join(", ")}); start them and run "etcdctl init --replace ${own}", or restore a backup; to start an empty cluster on purpose, delete that file or set a new --initial-cluster-token`,
+      );
+    }
     return { initialCluster: listed, initialClusterToken };
   }
   await rejectBootstrapped({ ...newMember, peerUrls }, deps);

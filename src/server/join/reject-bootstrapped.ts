@@ -26,13 +26,14 @@ interface NewMember {
 
 /**
  * A member that was removed and added again has a different ID than the settings yield, but the same peer URL.
+ * @returns whether any other member has responded
  * @throws {BootstrapError} if a running member knows this one, either as one that has run before or as one that it
  * waits for.
  */
 export async function rejectBootstrapped(
   { memberId, ownPeerUrls, peerUrls, isReplaced }: NewMember,
   { peers, logger }: { readonly peers: BootstrapQueries; readonly logger: Logger },
-): Promise<void> {
+): Promise<boolean> {
   const responses = await Promise.allSettled(peerUrls.map((url) => peers.members(url, responseTimeoutMs)));
   const known = responses
     .flatMap((response) => (response.status === "fulfilled" ? [response.value] : []))
@@ -50,13 +51,11 @@ export async function rejectBootstrapped(
       return [];
     })
     .at(0);
-  logger.debug("queried the other members for this member", {
-    asked: responses.length,
-    answered: responses.filter(({ status }) => status === "fulfilled").length,
-  });
-  if (known === undefined) return;
+  const answered = responses.filter(({ status }) => status === "fulfilled").length;
+  logger.debug("queried the other members for this member", { asked: responses.length, answered });
+  if (known === undefined) return answered > 0;
   if (known.clientUrls.length === 0) {
-    if (known.id === memberId) return;
+    if (known.id === memberId) return true;
     throw new BootstrapError(
       `Cannot start a new cluster: the cluster is already running and waits for this member, ${formatHexId(known.id)}; start it with --initial-cluster-state existing`,
     );

@@ -5,6 +5,7 @@ import { lookupHost } from "../../platform/address/index.ts";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { RunResolution } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
+import { peersFilePath } from "../../store/datadir/layout/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import { type BootstrapQueries, type FoundCluster, findCluster } from "../join/index.ts";
 import { fetchMembers, fetchVersion, type PeerRoutes, peerDialer } from "../peer/index.ts";
@@ -34,6 +35,7 @@ export async function findClusterFor(
       clock,
       logger,
       ...(await readPeersFile(resolution.settings)),
+      peersFile: peersFilePath(resolution.settings.dataDir),
       peers: peerQueries({ clock, dial: dialer.dial }),
       lookupHost,
       lookupSrv: (name) => lookupSrv(name, resolver),

@@ -119,6 +119,14 @@ test("a founder with only itself in --initial-cluster does not start an empty cl
   founder.start(alone);
   assert.equal((await founder.exited).code, 1);
   assert.match(founder.log, /Cannot start a new cluster: member [0-9a-f]+ has already been boot/);
+
+  await second.kill();
+  founder.start(alone);
+  assert.equal((await founder.exited).code, 1);
+  assert.ok(founder.log.includes(`none of the members in ${founder.dataDir}.peers responds`), founder.log);
+  await rm(`${founder.dataDir}.peers`);
+  founder.start(alone);
+  await founder.ready();
 });
 
 test("a member that lost its data cannot restart or rejoin under its old identity", async () => {
