@@ -89,3 +89,15 @@ test("a downgrade is pending until the cluster's version has reached its target"
   assert.equal(await ahead("3.5.0"), true);
   assert.equal(await ahead("3.4.0"), false);
 });
+
+test("a downgrade to 3.4 is rejected while an upstream member remains, which would crash", async () => {
+  const upstream = { server: "3.5.37", isFlexible: false };
+  for (const downgrade of [none, { enabled: true, targetVersion: "3.5.0" }]) {
+    const { downgrades, proposed } = startDowngrades("3.5.0", downgrade, upstream);
+    await assert.rejects(downgrades.validate("3.4"), { kind: "NotCapable" });
+    await assert.rejects(downgrades.enable("3.4"), { kind: "NotCapable" });
+    assert.deepEqual(proposed, []);
+    assert.equal(await startDowngrades("3.5.0", downgrade).downgrades.enable("3.4"), "3.5");
+  }
+  assert.equal(await startDowngrades("3.6.0", none, { ...upstream, server: "3.6.18" }).downgrades.enable("3.5"), "3.6");
+});

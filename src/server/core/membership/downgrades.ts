@@ -7,6 +7,7 @@ import {
   type Downgrade,
   formatMinorVersion,
   hasReachedTarget,
+  hasV34Members,
   nextClusterVersion,
 } from "../../../store/membership/index.ts";
 import { membershippb } from "../../../wire/protobuf/index.ts";
@@ -60,9 +61,11 @@ export class Downgrades {
     await barrier.wait();
     const version = checkDowngrade(cluster.versions, target);
     const isNext = cluster.versions.downgrade.enabled;
-    if (isNext && !allMembersSupport(await fetchMemberVersions(this.#deps), version)) {
-      throw etcdError("DowngradeInProcess");
-    }
+    const isLast = hasV34Members(version);
+    const members = isNext || isLast ? await fetchMemberVersions(this.#deps) : [];
+    if (isNext && !allMembersSupport(members, version)) throw etcdError("DowngradeInProcess");
+    // Upstream 3.5 crashes in a downgrade to 3.4, and later versions write entries that make 3.4 panic.
+    if (isLast && !members.every((member) => member?.isFlexible)) throw etcdError("NotCapable");
     // The cluster's version may have changed while the members were queried.
     return checkDowngrade(cluster.versions, target);
   }
