@@ -19,6 +19,7 @@ import type { FoundRange, HeldHistory, KeyState, Reading } from "../../../store/
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import { withoutInvertedRanges } from "../kv/inverted-ranges.ts";
 import { LargeReads, type ReadClient } from "../kv/large-reads.ts";
 import type { PacedReader } from "../kv/paced-reader.ts";
 import { RangeParts } from "../kv/range-parts.ts";
@@ -94,7 +95,7 @@ export class MemberKv {
   /** A transaction with only ranges does not need the log. */
   async txn(request: etcdserverpb.TxnRequest, identity: Identity = anonymous, client?: ReadClient): Promise<TxnResult> {
     if (isReadOnly(request)) return this.#timedReadonlyTxn(request, identity, client);
-    return withRevisionChecks(request, (txn) => {
+    return withRevisionChecks(identity === anonymous ? request : withoutInvertedRanges(request), (txn) => {
       const applied = this.#costlyTxns.run(txn, () => this.write({ txn }, identity), client);
       return this.#complete(applied, client);
     });
