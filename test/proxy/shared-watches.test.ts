@@ -77,7 +77,8 @@ for (const kind of kinds) {
     await eventually(`the member has ${count} watches`, async () => (await countWatchers(member)) === count);
     assert.match((await watch()).reason, /user name is empty/);
     const root = new UserClient(client, (await logIn("root")).token);
-    const change = etcdserverpb.AuthUserChangePasswordRequest.create({ name: "app", password: "new" });
+    // The same password ends the user's tokens, but not its streams.
+    const change = etcdserverpb.AuthUserChangePasswordRequest.create({ name: "app", password: "pw" });
     await root.request(UserChangePassword, change);
     assert.match((await watch(app)).reason, /invalid auth token/);
 

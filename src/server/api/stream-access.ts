@@ -1,4 +1,4 @@
-import { EtcdError } from "../../platform/base/index.ts";
+import { EtcdError, etcdError } from "../../platform/base/index.ts";
 import { anonymous, type Identity, type RequiredPermission } from "../../store/auth/index.ts";
 import type { ServerCall } from "../../wire/grpc/index.ts";
 import type { Member } from "../core/index.ts";
@@ -9,13 +9,13 @@ type Call = Pick<ServerCall, "metadata" | "peer" | "abort" | "onOver">;
 /**
  * The permissions of a stream that delivers changes, or of a call that waits for a lock. Its token is checked only when
  * it asks for something. From then on the user's current permissions decide, so it outlives its token, but not its
- * access.
+ * access, nor the password behind that token.
  */
 export class StreamAccess {
   readonly #member: Pick<Member, "users">;
   readonly #call: Call;
   /** The user, once the call's credentials have been accepted while authentication was enabled. */
-  #user: { readonly name: string; readonly identity: Identity } | undefined;
+  #user: { readonly name: string; readonly login: Identity; readonly identity: Identity } | undefined;
 
   constructor(member: Pick<Member, "users">, call: Call) {
     this.#member = member;
@@ -37,7 +37,7 @@ export class StreamAccess {
   /** Takes the user from a request of this call that has succeeded. @throws {EtcdError} */
   accept(identity: Identity): void {
     if (identity === anonymous) return;
-    this.#user ??= { name: identity.user, identity: this.#member.users.withoutToken(identity) };
+    this.#user ??= { name: identity.user, login: identity, identity: this.#member.users.withoutToken(identity) };
   }
 
   /**
@@ -59,10 +59,11 @@ export class StreamAccess {
 
   /**
    * Identifies the user of a stream that began while authentication was disabled, usually by its certificate.
-   * @throws {EtcdError} if its client has to log in
+   * @throws {EtcdError} if its client has to log in, also because the password has changed
    */
   requireUser(): void {
     if (this.#user === undefined) this.admit({ to: "enter" });
+    else if (this.#member.users.hasOldPassword(this.#user.login)) throw etcdError("InvalidAuthToken");
   }
 
   /** Why the user no longer has a permission; undefined if it does. */

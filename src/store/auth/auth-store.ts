@@ -29,6 +29,8 @@ export interface Identity {
    * it identically.
    */
   readonly expiresWithRevision?: true;
+  /** For the holder of a token, the user's password hash when this member accepted the token. */
+  readonly passwordHash?: string | undefined;
 }
 
 export const anonymous: Identity = { user: "", revision: 0 };
@@ -44,7 +46,7 @@ export type RequiredPermission =
   /** The client must be authenticated, as any user. */
   | { readonly to: "enter" };
 
-/** `affects` tells whether the permissions of a user may have changed. A listener must not throw. */
+/** `affects` tells whether the permissions or the password of a user may have changed. A listener must not throw. */
 export type AuthListener = (affects: (user: string) => boolean) => void;
 
 /** The known fields of a request. */
@@ -242,7 +244,7 @@ export class AuthStore {
     const user = this.#user(name);
     const password = user.options?.noPassword ? emptyBytes : decodeHash(hashedPassword);
     this.#accounts.putUser({ ...user, password });
-    this.#changed();
+    this.#userChanged(name);
   }
 
   grantRole({ user: name, role }: KnownFields<etcdserverpb.AuthUserGrantRoleRequest>): void {

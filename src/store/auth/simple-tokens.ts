@@ -71,6 +71,14 @@ export class SimpleTokens {
     }
   }
 
+  /** Like `forget`, for many users. It asks once for each user. */
+  forgetWhere(isAffected: (user: string) => boolean): void {
+    const verdicts = new Map<string, boolean>();
+    for (const [letters, { user }] of this.#byPrefix) {
+      if (verdicts.getOrInsertComputed(user, isAffected)) this.#byPrefix.delete(letters);
+    }
+  }
+
   clear(): void {
     this.#byPrefix.clear();
   }

@@ -11,7 +11,7 @@ import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { openV2, requestV2 } from "../v2/v2-client.ts";
 import { linesUntil } from "../v2/wait-streams.ts";
-import { buffers, logIn, startUsers } from "./support/users.ts";
+import { buffers, logIn, startUsers, type UserClient } from "./support/users.ts";
 
 const Auth = services["etcdserverpb.Auth"];
 const { Put } = services["etcdserverpb.KV"];
@@ -41,7 +41,7 @@ for (const tokens of ["simple", "jwt"]) {
     await once(socket, "message");
 
     const root = () => logIn(client, "root");
-    const change = pb.AuthUserChangePasswordRequest.create({ name: "ann", password: "new" });
+    const change = pb.AuthUserChangePasswordRequest.create({ name: "ann", password: "ann" });
     await (await root()).request(Auth.UserChangePassword, change);
     const revocation = pb.AuthRoleRevokePermissionRequest.create({ role: "ann", ...buffers({ key: "a" }) });
     await (await root()).request(Auth.RoleRevokePermission, revocation);
@@ -78,14 +78,49 @@ for (const tokens of ["simple", "jwt"]) {
     const [denied, served] = ["a", "b"].map((name) => as("ann").try(Lock, request(name)));
     await eventually("both wait", async () => (await count("a")) + (await count("b")) === 4);
 
-    // This ends her tokens of either type.
-    const change = pb.AuthUserChangePasswordRequest.create({ name: "ann", password: "new" });
+    // This ends her tokens of either type, although the password is the same.
+    const change = pb.AuthUserChangePasswordRequest.create({ name: "ann", password: "ann" });
     await (await root()).request(Auth.UserChangePassword, change);
     const revocation = pb.AuthRoleRevokePermissionRequest.create({ role: "ann", ...buffers(grants[0]!) });
     await (await root()).request(Auth.RoleRevokePermission, revocation);
     assert.deepEqual([await denied, await count("a")], ["2 etcdserver: permission denied", 1]);
     await (await root()).request(Unlock, v3lockpb.UnlockRequest.create({ key }));
     assert.deepEqual([await served, await count("b")], ["allowed", 1]);
+  });
+
+  test(`with ${tokens} tokens, a new password ends its user's watches and waits, and no others`, async (t) => {
+    const secret = join(await temporaryDirectory(t), "secret");
+    await writeFile(secret, "s".repeat(32));
+    const type = tokens === "jwt" ? `jwt,sign-method=HS256,priv-key=${secret}` : tokens;
+    const server = await TestServer.start("appliance", ["--bcrypt-cost=4", `--auth-token=${type}`]);
+    t.after(() => server.stop());
+    const grants = [{ kind: "READWRITE" as const, key: "a", end: "b" }];
+    const { client, as } = await startUsers(server.endpoint, { ann: grants, bob: grants });
+    t.after(() => client.close());
+    const watch = async ({ options }: UserClient, startRevision = 0n): Promise<WatchingClient> => {
+      const watching = new WatchingClient(client, options.metadata as { token: string });
+      t.after(() => watching.close());
+      watching.create({ key: Buffer.from("a"), startRevision });
+      await watching.created();
+      return watching;
+    };
+    const [ann, bob] = [await watch(as("ann")), await watch(as("bob"))];
+    const { Lock } = services["v3lockpb.Lock"];
+    const lock = v3lockpb.LockRequest.create({ name: Buffer.from("a") });
+    await as("root").request(Lock, lock);
+    const waiting = as("ann").try(Lock, lock);
+    const queue = pb.RangeRequest.create(buffers({ key: "a/", end: "a0" }));
+    const { Range } = services["etcdserverpb.KV"];
+    await eventually("ann waits", async () => (await as("root").request(Range, queue)).count === 2);
+
+    const change = pb.AuthUserChangePasswordRequest.create({ name: "ann", password: "new" });
+    await as("root").request(Auth.UserChangePassword, change);
+    const { header } = await (await logIn(client, "root")).request(Put, put("a", "secret"));
+    await assert.rejects(ann.reached(header!.revision), { code: 14 });
+    assert.deepEqual(ann.events(0n), []);
+    assert.match(await waiting, /invalid auth token/);
+    await bob.reached(header!.revision);
+    await (await watch(await logIn(client, "ann", "new"), BigInt(header!.revision))).reached(header!.revision);
   });
 }
 

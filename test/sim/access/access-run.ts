@@ -10,7 +10,7 @@ import { SimulatedProxy } from "../proxies/proxy.ts";
 import { password, Route } from "../proxies/route.ts";
 import { World } from "../proxies/world.ts";
 import { chance, pick } from "../world/dice.ts";
-import { changePassword, tryLogin } from "./logins.ts";
+import { changePassword, mayRead, tryLogin } from "./logins.ts";
 import { Subscriber } from "./subscriber.ts";
 
 const election = "/app";
@@ -23,6 +23,7 @@ const endMsMax = 10_000;
 /** The ways in which a user with a role of the same name loses the permission to read. */
 const removals: Readonly<Record<string, (library: Route["library"], name: string) => Promise<unknown>>> = {
   "user deleted": ({ users }, name) => users.delete(name),
+  "password changed": ({ users }, name) => users.setPassword(name, "another"),
   "role revoked": ({ users }, name) => users.revokeRole(name, name),
   "role deleted": ({ roles }, name) => roles.delete(name),
   "permission revoked": ({ roles }, name) => roles.revoke(name, target),
@@ -85,13 +86,19 @@ export class AccessRun {
 
     await this.#apply(keptAccess[0]!);
     const keepers = await this.#subscribe("of keeper", await this.#logIn("keeper", "0"));
+    await this.#addReader("changer");
+    await users.setPassword("changer", "0");
     for (const [round, [what, remove]] of Object.entries(removals).entries()) {
       const routes = [this.#admin, ...this.#routes];
-      await changePassword(routes, { user: "keeper", from: `${round}`, to: `${round + 1}`, key });
+      await changePassword(routes, { user: "changer", from: `${round}`, to: `${round + 1}`, key });
+      // The same password ends the user's tokens, but not its streams.
+      await this.#admin.retry(() => users.setPassword("keeper", "0"));
       await this.#apply(pick(world.random, keptAccess));
       await this.#addReader(what);
-      const subscribers = await this.#subscribe(`with its ${what}`, await this.#logIn(what, password));
-      await this.#lockOut(subscribers, (library) => remove(library, what));
+      const login = await this.#logIn(what, password);
+      await this.#lockOut(await this.#subscribe(`with its ${what}`, login), (library) => remove(library, what));
+      for (const route of this.#routes)
+        world.check(!(await mayRead(route, login[0]![1], key)), "a token ends with its access", what);
       await this.#checkKept(keepers);
     }
   }

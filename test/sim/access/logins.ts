@@ -34,7 +34,7 @@ export async function tryLogin(route: Route, name: string, password: string): Pr
   return (await tryCall(route, { method: Authenticate, request }))?.token;
 }
 
-async function mayRead(route: Route, token: string, key: string): Promise<boolean> {
+export async function mayRead(route: Route, token: string, key: string): Promise<boolean> {
   const request = etcdserverpb.RangeRequest.create({ key: Buffer.from(key) });
   return (await tryCall(route, { method: Range, request, token })) !== undefined;
 }

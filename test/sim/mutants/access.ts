@@ -26,6 +26,24 @@ const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace">[] = [
     replace: "identity",
   },
   {
+    name: "a watch outlives its password",
+    file: "src/server/api/stream-access.ts",
+    find: "this.#member.users.hasOldPassword(this.#user.login)",
+    replace: "false",
+  },
+  {
+    name: "a token outlives a password that a snapshot changes",
+    file: "src/server/core/state-machine/live-state.ts",
+    find: "auth.passwordHash(user) !== this.auth.passwordHash(user)",
+    replace: "false",
+  },
+  {
+    name: "a watch ends although its password is the same",
+    file: "src/server/core/users/member-users.ts",
+    find: "(auth.passwordHash(user) ?? passwordHash) !== passwordHash",
+    replace: "true",
+  },
+  {
     name: "auth apply removes before it adds",
     file: "src/admin/auth/apply-auth.ts",
     find: "...changes.flatMap((one) => one.additions), ...changes.flatMap((one) => one.removals)",

@@ -101,7 +101,7 @@ export class LiveState implements ReplicatedState {
 
   /** Replaces all components at once, between two entries. Callers that wait on the old lessor are woken. */
   replace(loaded: LoadedState): void {
-    const { store, lessor } = this;
+    const { store, lessor, auth } = this;
     this.backend = loaded.backend;
     this.store = loaded.store;
     this.lessor = loaded.lessor;
@@ -110,6 +110,8 @@ export class LiveState implements ReplicatedState {
     loaded.v2.replace(this.v2);
     this.v2 = loaded.v2;
     if (!this.auth.isEnabled) this.tokens.clear();
+    // The entries that the snapshot stands for would have ended these tokens.
+    this.tokens.forgetWhere((user) => auth.passwordHash(user) !== this.auth.passwordHash(user));
     this.#listen();
     // The old store may be in the middle of a compaction. That compaction fails, but is no longer needed.
     store.close().catch(() => undefined);

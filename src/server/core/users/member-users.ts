@@ -48,6 +48,8 @@ interface PresentedCredentials {
 
 /** bcrypt ignores further bytes. */
 const passwordBytesMax = 72;
+/** A bcrypt hash begins with its version and cost, such as `$2a$10$`. */
+const hashParameterBytes = 7;
 
 type UserChanges = Pick<
   etcdserverpb.InternalRaftRequest,
@@ -74,11 +76,13 @@ class CurrentUser implements Identity {
   readonly user: string;
   /** The random prefix of the simple token, if there is one. */
   readonly letters: string | undefined;
+  readonly passwordHash: string | undefined;
 
   constructor(state: UserDeps["state"], user: string, letters?: string) {
     this.#state = state;
     this.user = user;
     this.letters = letters;
+    this.passwordHash = letters === undefined ? undefined : state.auth.passwordHash(user);
   }
 
   /** @throws {EtcdError} InvalidAuthToken, if the token expired while its request waited */
@@ -147,6 +151,13 @@ export class MemberUsers {
     return identity instanceof HostUser ? identity : new CurrentUser(this.#deps.state, identity.user);
   }
 
+  /** Whether the identity comes from a token whose user now has another password. A deleted user has no permissions. */
+  hasOldPassword({ user, passwordHash }: Identity): boolean {
+    if (passwordHash === undefined) return false;
+    const { auth } = this.#deps.state;
+    return auth.hasNoPassword(user) || (auth.passwordHash(user) ?? passwordHash) !== passwordHash;
+  }
+
   /** The identity with which the member removes what a caller has left behind, whatever that caller may do by now. */
   get itself(): Identity {
     return this.isAuthEnabled ? this.withoutToken(this.#deps.state.auth.itself) : anonymous;
@@ -210,7 +221,7 @@ export class MemberUsers {
     if (credentials.tokens === "none") throw etcdError("InvalidAuthToken");
     if (credentials.tokens !== "simple") {
       const { user, revision } = known(credentials.tokens.verify(token));
-      return { user, revision, expiresWithRevision: true };
+      return { user, revision, expiresWithRevision: true, passwordHash: state.auth.passwordHash(user) };
     }
     const seen = this.#owners.get(token);
     const letters = seen?.letters ?? parseSimpleToken(token)?.letters ?? "";
@@ -268,7 +279,7 @@ export class MemberUsers {
   async changePassword(request: etcdserverpb.AuthUserChangePasswordRequest, identity: Identity): Promise<void> {
     await this.confirm(identity, { authUserChangePassword: request });
     const { name, password: given } = request;
-    const hashedPassword = given === "" ? request.hashedPassword : await this.#hash(given);
+    const hashedPassword = given === "" ? request.hashedPassword : await this.#rehash(name, given);
     const password = await this.#plaintextPassword(given, hashedPassword);
     // Members apply the entry as upstream does, which ignores the password of such a user.
     await this.#deps.barrier.wait();
@@ -294,6 +305,17 @@ export class MemberUsers {
         if (!(error instanceof EtcdError && error.kind === "PermissionNotGranted")) throw error;
       });
     }
+  }
+
+  /** A new hash ends the user's streams. So the same password keeps its hash, unless the cost has changed. */
+  async #rehash(name: string, password: string): Promise<string> {
+    const { state, barrier, passwords } = this.#deps;
+    const fresh = await this.#hash(password);
+    await barrier.wait();
+    const current = state.auth.passwordHash(name);
+    const parameters = Buffer.from(fresh, "base64").toString("latin1", 0, hashParameterBytes);
+    if (!current?.startsWith(parameters) || !(await passwords.matches(password, current))) return fresh;
+    return Buffer.from(current, "latin1").toString("base64");
   }
 
   #hash(password: string): Promise<string> {
