@@ -92,3 +92,25 @@ test("the check and the start name both of two overlapping listen URLs", async (
     assert.match(text, /listen on http:.*it overlaps with http:/);
   }
 });
+
+for (const [role, flags] of Object.entries({
+  member: [],
+  proxy: ["--proxy=on", "--proxy-endpoints=http://127.0.0.1:1"],
+})) {
+  test(`a ${role} does not start if it would ignore a setting that restricts access`, async (t) => {
+    const path = await temporaryDirectory(t);
+    const args = [...flags, ...anyPort, advertised, "--data-dir", join(path, "data")];
+    const misspelt = { ETCD_TRUSTED_CA_FLIE: "/ca.crt" };
+    const checked = check(["--check-config", ...args], misspelt);
+    assert.equal(checked.exitCode, 1, checked.text);
+    assert.match(checked.text, /problem .*--trusted-ca-file.*ETCD_TRUSTED_CA_FLIE/);
+    assert.equal(check(args, misspelt).exitCode, 1);
+
+    const file = join(path, "etcd.conf");
+    writeFileSync(file, "export ETCD_TRUSTED_CA_FILE=/ca.crt\n");
+    const { exitCode, complaint } = check(args, { SETTINGS_FILES: file });
+    assert.equal(exitCode, 78);
+    assert.match(complaint, /^Cannot start: .*etcd\.conf:1 .*remove the word export/);
+    assert.deepEqual(readdirSync(path), ["etcd.conf"]);
+  });
+}

@@ -1,7 +1,14 @@
 // Resolves the settings, and starts a member or a proxy. All other code is imported only when it is needed.
 import { readFile } from "node:fs/promises";
 import { redactSecrets } from "../../platform/cli/index.ts";
-import { ConfigError, resolveSettings, resolveUpstreamDataDir } from "../../platform/config/index.ts";
+import {
+  ConfigError,
+  listFileWarnings,
+  listIgnoredRestrictions,
+  readUnitFiles,
+  resolveSettings,
+  resolveUpstreamDataDir,
+} from "../../platform/config/index.ts";
 import type { ProcessWatchdog } from "../../platform/host/index.ts";
 
 /** First arguments that select a subprogram instead of a member. */
@@ -27,6 +34,11 @@ export async function runEtcd(): Promise<number> {
   let isTransient = false;
   try {
     const resolution = await resolveSettings(input);
+    if (resolution.kind === "run") {
+      const warnings = [...listFileWarnings(await readUnitFiles(input)), ...resolution.warnings];
+      const [ignored] = listIgnoredRestrictions(resolution.settings, warnings);
+      if (ignored !== undefined) throw ignored;
+    }
     isTransient = true;
     if (resolution.kind === "check") {
       const { checkConfig } = await import("../../server/check-config/check-config.ts");

@@ -2,6 +2,7 @@ export type { EtcdUrl, LookupHost, TcpUrl, UnixUrl } from "../address/index.ts";
 export * from "./config-error.ts";
 export * from "./effective-log.ts";
 export * from "./features.ts";
+export { listIgnoredRestrictions } from "./ignored-restrictions.ts";
 export { findLeftoverSyntax } from "./leftovers.ts";
 export { listMemberFlags } from "./member-flags.ts";
 export * from "./plain-listeners.ts";
@@ -16,6 +17,7 @@ export {
   decodeServiceFile,
   ignoredLineWarnings,
   isYamlFile,
+  listFileWarnings,
   readServiceFile,
   readUnitFiles,
   type ServiceFile,

@@ -1,6 +1,6 @@
 // The files that a unit reads with EnvironmentFile=. systemd silently ignores what it cannot read in them.
 import { configFileStyle, type ReadFile } from "./readers/config-file.ts";
-import { ignoredLineAdvice } from "./readers/env-file.ts";
+import { findMeantIn, ignoredLineAdvice, readEnvironmentFile } from "./readers/env-file.ts";
 import { decodeFileText } from "./readers/file-text.ts";
 import type { ConfigWarning } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
@@ -45,9 +45,18 @@ export function readUnitFiles({ env, readFile }: UnitEnvironment): Promise<Servi
   return Promise.all(paths.map((path) => readServiceFile(path, readFile)));
 }
 
-export function ignoredFileWarnings({ path, systemdText }: ServiceFile): ConfigWarning[] {
+export function ignoredFileWarnings({ path, text, systemdText }: ServiceFile): ConfigWarning[] {
   if (systemdText !== "") return [];
-  return [{ message: "systemd ignores a file that is not UTF-8: save it in that encoding", fields: { file: path } }];
+  const message = "systemd ignores a file that is not UTF-8: save it in that encoding";
+  return [{ message, fields: { file: path }, ...findMeantIn(path, scanAssignments(text)) }];
+}
+
+/** The warnings of `etcd --check-config` about the lines of these files. */
+export function listFileWarnings(files: readonly ServiceFile[]): ConfigWarning[] {
+  return files.flatMap((file) => [
+    ...ignoredFileWarnings(file),
+    ...readEnvironmentFile(file.systemdText ?? file.text, file.path, "systemd").warnings,
+  ]);
 }
 
 /** Settings in these files that never reach the program, as systemd finds no variable in their lines. */

@@ -9,6 +9,7 @@ import { lookupHost } from "../../platform/address/index.ts";
 import { errorMessage, type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {
   checkSettings,
+  listIgnoredRestrictions,
   type RunResolution,
   type SettingsCheck,
   type SettingsInput,
@@ -52,9 +53,10 @@ export async function examineConfig(
   const check = await (service?.resolve() ?? checkSettings(input));
   const machine = check.resolution && (await examineMachine(check.resolution, service));
   const role = machine?.isProxy ? "proxy" : "member";
+  const ignored = check.resolution ? listIgnoredRestrictions(check.resolution.settings, check.warnings) : [];
   const findings = sortBySeverity([
     ...(service === undefined ? [] : await examineUnit(service)),
-    ...check.errors.map(errorToFinding),
+    ...[...check.errors, ...ignored].map(errorToFinding),
     ...check.warnings.map(warningToFinding),
     ...(machine?.findings ?? []),
   ]);

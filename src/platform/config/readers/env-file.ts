@@ -1,7 +1,8 @@
 // A configuration file in environment style: the same lines that systemd reads through EnvironmentFile=.
 // The `ini` package cannot read them: it has other rules for quotes, trailing comments and continued lines.
+import { findMeant } from "../ignored-restrictions.ts";
 import type { ConfigWarning, ParsedSource } from "./parsed-source.ts";
-import { scanAssignments } from "./systemd-assignments.ts";
+import { type Assignment, scanAssignments } from "./systemd-assignments.ts";
 import { readVariables, type Variable } from "./variables.ts";
 
 const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
@@ -23,7 +24,11 @@ export function readEnvironmentFile(text: string, path: string, reader: LineRead
     const name = reader === "etcd" ? withoutExport(assignment.name) : assignment.name;
     const fields = { file: `${path}:${line}`, name };
     if (!validName.test(name)) {
-      warnings.push({ message: ignoredLineAdvice(name) ?? invalidNameWarning, fields });
+      warnings.push({
+        message: ignoredLineAdvice(name) ?? invalidNameWarning,
+        fields,
+        ...findMeantIn(path, [assignment]),
+      });
       continue;
     }
     if (!assignment.closed) {
@@ -37,6 +42,17 @@ export function readEnvironmentFile(text: string, path: string, reader: LineRead
   }
   const reading = readVariables(variables);
   return { givens: reading.givens, warnings: [...warnings, ...reading.warnings] };
+}
+
+/** `findMeant` for ignored lines of a file. */
+export function findMeantIn(path: string, lines: readonly Assignment[]): Pick<ConfigWarning, "meant"> {
+  return findMeant(
+    lines.map(({ name, value, line }) => ({
+      name,
+      value,
+      source: { kind: "file", style: "environment", path, line, key: name },
+    })),
+  );
 }
 
 function withoutExport(name: string): string {

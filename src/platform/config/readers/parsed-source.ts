@@ -15,6 +15,8 @@ export interface GivenValue {
 export interface ConfigWarning {
   readonly message: string;
   readonly fields: LogFields;
+  /** The restrictions of access that the ignored text was meant to set. See ignored-restrictions.ts. */
+  readonly meant?: readonly GivenValue[];
 }
 
 /** The settings of one source, in its own order: if one is given twice, the later value wins. */

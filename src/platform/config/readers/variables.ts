@@ -1,4 +1,5 @@
 // ETCD_* variables, from the process environment or from a file of such lines.
+import { findMeant } from "../ignored-restrictions.ts";
 import { nearestName } from "../nearest-name.ts";
 import type { Source } from "../source.ts";
 import { toVariableName } from "../table/setting.ts";
@@ -39,7 +40,7 @@ export function readVariables(variables: Iterable<Variable>): ParsedSource {
     } else {
       const nearest = nearestName(name, settingByVariable.keys());
       const fields = { "environment-variable": name, nearest };
-      warnings.push({ message: "unrecognized environment variable", fields });
+      warnings.push({ message: "unrecognized environment variable", fields, ...findMeant([{ name, value, source }]) });
     }
   }
   return { givens, warnings };

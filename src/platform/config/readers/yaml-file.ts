@@ -17,6 +17,7 @@ import {
 } from "yaml";
 import { errorMessage } from "../../base/index.ts";
 import { ConfigError } from "../config-error.ts";
+import { findMeant } from "../ignored-restrictions.ts";
 import { nearestName } from "../nearest-name.ts";
 import { redactValue } from "../settings.ts";
 import { findRow, type NamedSetting, settingByYamlPath } from "../table/settings-table.ts";
@@ -108,9 +109,22 @@ class YamlReader {
       } else {
         const nearest = nearestName(yamlPath, settingByYamlPath.keys());
         const fields = { file: `${this.#path}:${line}`, key: yamlPath, nearest };
-        this.#warnings.push({ message: "unrecognized key in the configuration file", fields });
+        const meant = this.#findMeant(node, { yamlPath, line, document: at.document });
+        this.#warnings.push({ message: "unrecognized key in the configuration file", fields, ...meant });
       }
     }
+  }
+
+  /** The unknown key may also be the misspelt name of a section. */
+  #findMeant(node: Node, at: { yamlPath: string; line: number; document: Document }): Pick<ConfigWarning, "meant"> {
+    const { yamlPath, line, document } = at;
+    const below = isMap(node) ? node.items.map((pair) => [`${yamlPath}.${toKey(pair)}`, pair.value] as const) : [];
+    const lines = [[yamlPath, node] as const, ...below].map(([name, child]) => {
+      const resolved = this.#resolved(child, document);
+      const source = { kind: "file", style: "yaml", path: this.#path, line, key: name } as const;
+      return { name, value: (resolved && this.#textOf(resolved, document)) ?? "", source };
+    });
+    return findMeant(lines);
   }
 
   #addGiven(found: { named: NamedSetting; node: Node; yamlPath: string; line: number; document: Document }): void {
