@@ -42,7 +42,9 @@ async function startProxy(t: TestContext, target: URL, files: { cert: string; ke
   const server = createServer({ cert: await readFile(files.cert), key: await readFile(files.key) }, (from, to) => {
     const { method, headers } = from;
     const forwarded = request(target, { method, headers, path: findPath(from) }, (response) => {
-      pipeline(response, to.writeHead(response.statusCode!, response.headers), () => {});
+      // The page cancels the requests of a section that it leaves.
+      if (to.destroyed) response.destroy();
+      else pipeline(response, to.writeHead(response.statusCode!, response.headers), () => {});
     });
     pipeline(from, forwarded, () => {});
     forwarded.on("error", () => to.destroy());
