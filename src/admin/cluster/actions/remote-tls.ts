@@ -49,6 +49,9 @@ export async function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Con
     async run(reporter) {
       await access.waitUntilHealthy(options.waitMs);
       const issued = change === "require" ? undefined : await issueForMachines(options, targets);
+      // Over SSH no join file stays here, by which the end of the command would find these copies. They go before the
+      // delivery, because a command that is interrupted after it does not repeat this step.
+      for (const { kind, name } of machines.hasSsh ? targets : []) await deleteCopies(options, { kind, name });
       for (const target of targets) {
         const { name, address } = target;
         const certificates = { ...issued?.get(name)?.certificates, ...issued?.get(name)?.identities };
@@ -56,8 +59,6 @@ export async function changeRemoteTlsStep(planned: ChangeRemoteTls, context: Con
         await machines.store(file);
         await machines.deliver(target, reporter);
       }
-      // Over SSH no join file stays here, by which the end of the command would find these copies.
-      for (const { kind, name } of machines.hasSsh ? targets : []) await deleteCopies(options, { kind, name });
       if (!delivery.waits) return "then run this command again";
       await pollUntil({ what: formatNames(targets), timeoutMs: options.waitMs, poll });
       return undefined;
