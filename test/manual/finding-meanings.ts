@@ -222,7 +222,8 @@ export const doctorMeanings = {
   "root-certificate-left": "The certificate for root that `init` of release 1.4 or earlier wrote on `machine` is valid",
   "machine-lost": "The member of `machineId` was removed, but the machine is not revoked",
   "member-unstarted": "`memberId` at `peerUrls` was added but never started",
-  "members-not-queried": "`skipped` of the `members` were not queried",
+  "members-not-queried":
+    "`skipped` of the `members` were not queried; if `isProxied`, run doctor on a member's machine",
   "metrics-unavailable": "The client URL serves no metrics",
   "member-cloned": {
     meaning: "The member rejects a second process with the ID of `peer`, which connects from `address`",

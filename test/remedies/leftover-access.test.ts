@@ -50,6 +50,8 @@ test("the remedies for leftover access", async (t) => {
   await row("a proxy that serves other machines without TLS", async () => {
     const proxy = open(site.proxy);
     assert.doesNotMatch(await listCodes(proxy), /connection-unencrypted/);
+    const { finding: unqueried } = await proxy.awaitFinding("members-not-queried", { flags: ["--user", "app:secret"] });
+    assert.match(`${unqueried.text}: ${unqueried.remedy}`, /^3 of 3 members .* on a member's machine$/);
     const url = `http://0.0.0.0:${site.proxy.ports.client}`;
     appendFileSync(site.proxy.at("etcd.conf"), `ETCD_LISTEN_CLIENT_URLS=${url}\n`);
     assert.equal((await proxy.awaitFinding("connection-unencrypted")).finding.about, url);

@@ -319,10 +319,10 @@ export const doctorCatalog = {
     text: `member ${p.memberId} (${p.peerUrls.join(", ")}) was added and never started`,
     remedy: `start it, or remove it, which needs a quorum: etcdctl member remove ${p.memberId}`,
   }),
-  "members-not-queried": (p: { skipped: number; members: number }) => ({
+  "members-not-queried": (p: { skipped: number; members: number; isProxied?: boolean }) => ({
     severity: "note",
     text: `${p.skipped} of ${p.members} members were not queried`,
-    remedy: "list all endpoints, or use --cluster",
+    remedy: p.isProxied ? "run etcdctl doctor --cluster on a member's machine" : "list all endpoints, or use --cluster",
   }),
   "alarms-none": () => ({ severity: "fine", text: "no alarm is raised" }),
   "compaction-missing": () => ({

@@ -23,7 +23,7 @@ export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
   const facts = await gatherFacts(options);
   const backups = options.backups && (await locateMemberBackups(options.backups, host));
   const own = backups && (await examineBackups(backups, facts.now));
-  const lacksBackup = own?.every(({ code }) => code !== "backup-recent");
+  const lacksBackup = own !== undefined && own.length > 0 && own.every(({ code }) => code !== "backup-recent");
   const remote = [...examineCluster(facts), ...facts.servers.flatMap((server) => examineServer(server, facts))];
   return sortBySeverity([
     ...remote.map((found) => addMemberName(found, facts)),

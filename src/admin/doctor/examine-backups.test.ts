@@ -30,7 +30,10 @@ test("without a path the service's backups are checked, if it exists on this mac
   const directory = await place(t);
   const serviceDirectory = join(directory, "default");
   assert.equal(await describe("", serviceDirectory), "note: none found on this machine");
+  const onProxy = () => examineBackups({ path: "", serviceDirectory, hasProxy: true }, now);
+  assert.deepEqual(await onProxy(), []);
   await mkdir(serviceDirectory);
+  assert.equal((await onProxy())[0]?.code, "backup-missing", "a proxy's machine may take backups too");
   assert.equal(await describe("", serviceDirectory), `problem: there is no snapshot file at ${serviceDirectory}`);
   const name = "etcd-2030-06-15T021503Z-r2.db";
   const path = await fileOf(serviceDirectory, name, "2030-06-15T02:15:09Z");

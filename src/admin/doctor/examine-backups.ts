@@ -46,6 +46,8 @@ export interface BackupCheck {
   readonly setting?: string;
   /** Whether systemd runs a member on this machine, which should then take backups. */
   readonly hasMember?: boolean;
+  /** Whether this machine runs a proxy, which needs no backups. */
+  readonly hasProxy?: boolean;
   /** The directory that stands for `/`. */
   readonly root?: string;
 }
@@ -59,6 +61,7 @@ export async function examineBackups(check: BackupCheck, now: Date): Promise<Fin
     const link = join(root, `/etc/systemd/system/timers.target.wants/${unit}.timer`);
     const enabled = isHidden ? undefined : await lstat(link).catch(() => undefined);
     if (path === "" && enabled === undefined && !(await statIfExists(place))) {
+      if (check.hasProxy) return [];
       const isMissed = check.hasMember === true && !isHidden;
       return [
         isMissed
@@ -176,10 +179,11 @@ async function findNewest(path: string): Promise<FoundFile[]> {
 export async function locateMemberBackups(check: BackupCheck, host: LocalHost | undefined): Promise<BackupCheck> {
   if (host === undefined || findBackupUnits(host.file) === undefined) return check;
   const conf = parseConf(await readFile(findBackupConf(host.file)).catch(() => Buffer.alloc(0)));
-  const isMember = !(host.settings instanceof Error) && host.settings.proxy === "off";
+  const proxy = host.settings instanceof Error ? undefined : host.settings.proxy;
   return {
     serviceDirectory: conf.get(backupVariable("directory")) ?? findDefaultDirectory(host.file),
-    hasMember: isMember && (await statIfExists("/run/systemd/system")) !== undefined,
+    hasMember: proxy === "off" && (await statIfExists("/run/systemd/system")) !== undefined,
+    hasProxy: proxy !== undefined && proxy !== "off",
     ...check,
   };
 }

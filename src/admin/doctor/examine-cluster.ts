@@ -53,7 +53,10 @@ function examineMembers({ members, servers }: ClusterFacts): Finding[] {
   // A member that has never started has no endpoint to query.
   const started = members.filter(({ name }) => name !== "").length;
   if (responding < started && responding === servers.length) {
-    findings.push(finding("members-not-queried", aboutCluster, { skipped: started - responding, members: started }));
+    // The machine of a proxy usually has no certificate with which its programs could reach the members.
+    const isProxied = servers.every(({ isProxy }) => isProxy);
+    const skipped = isProxied ? { skipped: started, isProxied } : { skipped: started - responding };
+    findings.push(finding("members-not-queried", aboutCluster, { ...skipped, members: started }));
   }
   return findings;
 }

@@ -394,7 +394,7 @@ const translations: Translations = {
   }),
   "members-not-queried": (p) => ({
     text: `${p.members} 个成员中有 ${p.skipped} 个未被询问`,
-    remedy: "请列出全部端点，或使用 --cluster",
+    remedy: p.isProxied ? "请在成员的机器上运行 etcdctl doctor --cluster" : "请列出全部端点，或使用 --cluster",
   }),
   "alarms-none": () => ({ text: "没有告警" }),
   "alarm-nospace": (p) => ({
