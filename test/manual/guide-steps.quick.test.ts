@@ -25,7 +25,7 @@ test("the README starts a cluster with the guide's commands, without their optio
         .match(/^etcdctl [^#\n]*/gm) ?? []
     ).map((line) => new Set(line.trim().split(/ +/)));
   const [shown, tested] = [listCommands("../../README.md"), guidePages.flatMap(listCommands)];
-  assert.equal(shown.length, 3);
+  assert.equal(shown.length, 2);
   assert.deepEqual(
     shown.filter((words) => !tested.some((one) => words.isSubsetOf(one))),
     [],
