@@ -46,8 +46,9 @@ const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace">[] = [
   {
     name: "auth apply removes before it adds",
     file: "src/admin/auth/apply-auth.ts",
-    find: "...changes.flatMap((one) => one.additions), ...changes.flatMap((one) => one.removals)",
-    replace: "...changes.flatMap((one) => [...one.additions, ...one.removals])",
+    find: "...planned.flatMap(({ exists, additions }) => (exists ? additions : [])),",
+    replace:
+      "...planned.flatMap(({ exists, additions, removals }) => (exists ? [...removals.splice(0), ...additions] : [])),",
   },
 ];
 
