@@ -48,6 +48,8 @@ export async function probeServer(url: string, { credentials: _, ...anonymous }:
       const { clusterId, memberId, members, isAuthEnabled = false } = decodeClusterReport(text);
       return { url, kind: "member", clusterId, memberId, members, isAuthEnabled };
     }
+    // A member that is out of service, as during a repair, does not say who it is.
+    if (status === 503) return { url, kind: "silent" };
     if ((await fetchPage(clientOptions, { path: "/version", timeoutMs })).status !== 200) return { url, kind: "other" };
     return await withEndpoint({ clientOptions, options }, url, async (caller) => {
       const { header, leader, errors } = await caller.unary(Status, etcdserverpb.StatusRequest.create(), options);
