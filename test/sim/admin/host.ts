@@ -145,8 +145,9 @@ export class Host {
     const { running } = this;
     if (running === undefined) return;
     this.#isBusy = true;
-    await this.#close();
-    this.#machine!.stop();
+    // A process that crashes meanwhile never finishes closing its port.
+    await Promise.race([this.#close(), this.#site.until(() => running.incarnation.isOver)]);
+    if (this.running === running) this.#machine!.stop();
     await this.#site.until(() => running.incarnation.isOver);
     this.#isBusy = false;
   }
