@@ -1,12 +1,12 @@
 // Rows of the matrix: faults of one member.
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { applianceVersion } from "../../src/platform/base/index.ts";
 import { issueCertificate, parseSans, type SubjectParts } from "../../src/platform/tls/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { damageBackend, divergeBackend } from "../support/data-faults.ts";
-import type { Host } from "../support/hosts/host.ts";
+import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import type { Fault, Role } from "./check-fault.ts";
 import type { FaultSite } from "./fault-site.ts";
 
@@ -179,7 +179,18 @@ export function listDataFaults(site: FaultSite): Fault[] {
       findings: ["data-diverged m2"],
       alerts: ["EtcdDataNotIntact m2", "EtcdPeerUnreachable m1", "EtcdPeerUnreachable m3"],
       status: { m2: /^NOT SERVING: .*ETCD_AUTO_REPAIR=true/, m1: /cannot reach m2/, p1: avoided },
-      remedy: [/set ETCD_AUTO_REPAIR=true/, restart],
+      remedy: [
+        /set ETCD_AUTO_REPAIR=true/,
+        {
+          says: restart,
+          async run(command) {
+            await m2.run(command);
+            // The repair keeps a diverged backend, and warns until the operator deletes it.
+            await eventually("it has kept its backend", async () => m2.status.includes("has kept"), hangTimeout);
+            for (const path of globSync(m2.host.at("data/member/store.kept-*"))) rmSync(path, { recursive: true });
+          },
+        },
+      ],
     },
   ];
 }
