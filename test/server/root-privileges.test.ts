@@ -3,7 +3,7 @@
 // account.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { chownSync, readdirSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { actAs, findOwner, openTrusted } from "../../src/platform/host/index.ts";
@@ -157,6 +157,28 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
       assert.match(stderr, untrusted);
     }
     assert.deepEqual([readdirSync(etc), ownersIn(etc)], [[], [0]]);
+  });
+
+  test("a salvage and an export of a snapshot read the data with that user's permissions", async (t) => {
+    const { tree, snapshot } = await setUp(t);
+    const data = tree.directory("data", "other");
+    await succeeds("etcdutl", "snapshot", "restore", snapshot, "--data-dir", data);
+    const wal = join(data, "member/wal");
+    const [segment] = readdirSync(wal).filter((name) => name.endsWith(".wal"));
+    for (const command of [["salvage"], ["export", "--before-index", "2"]]) {
+      const target = tree.directory(command[0]!, "root", 0o700);
+      const save = (name: string) => run("etcdutl", "snapshot", ...command, data, join(target, name));
+      assert.match((await save("a.db")).stdout, /Snapshot saved/);
+      assert.match((await save("a.db")).stdout, /Snapshot is already at/);
+      await succeeds("etcdutl", "snapshot", "status", join(target, "a.db"));
+      // What the user may not read is neither read as root, nor reported as lost.
+      for (const path of [wal, join(wal, segment!)]) {
+        chownSync(path, 0, 0);
+        assert.match((await save("b.db")).stderr, /permission denied/, path);
+        chownSync(path, otherUid, otherUid);
+      }
+      assert.deepEqual([readdirSync(target), ownersIn(target), ownersIn(data)], [["a.db"], [0], [otherUid]]);
+    }
   });
 
   test("own-data and handOver change the owner of etcd's files, and nothing behind a link", async (t) => {
