@@ -27,8 +27,8 @@ import { methodAt } from "./methods.ts";
 
 /** Each gRPC message starts with one byte for the compression flag and four for the length. */
 export const prefixBytes = 5;
-/** This much of a large message contains its response header and its small fields. */
-const headBytes = 256;
+/** This much of a large message contains its response header, its small fields and, as a rule, its first key. */
+const headBytes = 4_096;
 
 export const lostText = "etcdproxy: the connection to the member was lost";
 const lostTrailers: readonly HeaderPair[] = [

@@ -283,7 +283,7 @@ export class WatchFeed {
   #pass(watch: FeedWatch, { head, pass }: LargeResponse): void {
     const [watcher] = [...watch.watchers] as [Watcher];
     const { client, clientRevision, idField } = watcher;
-    const mayRepeat = watch.position.nextRevision < clientRevision;
+    const mayRepeat = Math.max(watch.position.nextRevision, head.firstRevision) < clientRevision;
     if (mayRepeat && !client.isInsideResponse) {
       // It may begin with the repeated revision, which cannot be cut out of it. The header shows if it has no other.
       client.finishCancels();

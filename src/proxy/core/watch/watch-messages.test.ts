@@ -30,3 +30,13 @@ test("the last revision of a response is found without decoding it, in pieces of
   );
   await fc.assert(property);
 });
+
+test("the start of a response shows the right first revision, or none", async () => {
+  const property = fc.property(fc.array(event, { minLength: 1 }), fc.integer({ min: 10, max: 800 }), (events, end) => {
+    const message = encodeResponse({ header: etcdserverpb.ResponseHeader.create({ revision: 7 }), events });
+    const { key, modRevision } = events[0]!.kv!;
+    const { firstRevision } = readEvents(message.subarray(0, end), true)!;
+    if (firstRevision !== 0 || end > key.length + 30) assert.equal(firstRevision, modRevision);
+  });
+  await fc.assert(property);
+});

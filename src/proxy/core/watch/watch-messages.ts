@@ -35,8 +35,9 @@ function skip(reader: Reader, tag: number): void {
 }
 
 /**
- * Returns undefined for a response without events. With `isHead`, `message` is only the start of one, and the result
- * has no revisions. Members write the fields in the order of their numbers, so the events come last.
+ * Returns undefined for a response without events. With `isHead`, `message` is only the start of one: the last revision
+ * is then 0, and so is the first if it follows a very long key. Members write the fields in the order of their numbers,
+ * so the events come last.
  * @throws {ProtobufError}
  */
 export function readEvents(message: Buffer, isHead = false): Events | undefined {
@@ -62,7 +63,12 @@ export function readEvents(message: Buffer, isHead = false): Events | undefined 
   }
   if (count === 0) return undefined;
   const lastRevision = isHead ? 0 : readModRevision(message, lastAt);
-  const firstRevision = count === 1 ? lastRevision : readModRevision(message, firstAt);
+  let firstRevision = count === 1 ? lastRevision : readModRevision(message, firstAt);
+  if (isHead) {
+    const scanner = new RevisionScanner();
+    scanner.push(message);
+    ({ firstRevision } = scanner);
+  }
   const [before, after] = [message.subarray(0, idStart), message.subarray(idEnd)];
   return { before, after, watchId, isFragment, count, firstRevision, lastRevision };
 }
@@ -89,8 +95,9 @@ export function trimEvents(events: Events, firstRevision: number): Events {
   return readEvents(WatchResponse.encode({ ...response, events: kept }))!;
 }
 
-/** Finds the last revision of a response that passes in pieces. All its fields are varints or have a length. */
+/** Finds the revisions of a response that passes in pieces. All its fields are varints or have a length. */
 export class RevisionScanner {
+  firstRevision = 0;
   lastRevision = 0;
   #offset = 0;
   /** Where the enclosing event and key-value end. */
@@ -122,7 +129,7 @@ export class RevisionScanner {
     if (tag === undefined) {
       while (offset > (this.#ends.at(-1) ?? offset)) this.#ends.pop();
     } else if (tag !== revisionPath[this.#ends.length]) return (tag & 7) === 2 ? value : 0;
-    else if (tag === revisionPath.at(-1)) this.lastRevision = value;
+    else if (tag === revisionPath.at(-1)) [this.firstRevision, this.lastRevision] = [this.firstRevision || value, value];
     else this.#ends.push(offset + value);
     return 0;
   }
