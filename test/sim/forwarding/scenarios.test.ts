@@ -49,6 +49,15 @@ test("an idle cluster reports progress after a failover that repeats a large eve
     crashMs: 2_500,
   }));
 
+test("a large event after a failover passes, although the revisions before it have been compacted", () =>
+  assertServed("reverse", {
+    // A watch that starts in the future keeps the proxy from refreshing the position.
+    clients: [client("A", [create(100, "a"), { ...create(150, "b"), start: 1_000 }])],
+    writes: [write(2_600, "other"), write(2_700, "other"), write(2_805, "a", 1_200_000)],
+    compactionsMs: [2_800],
+    crashMs: 1_000,
+  }));
+
 test("a merged watcher gets progress after a failover, although another one starts in the future", () =>
   assertServed("grpc", {
     clients: [
@@ -57,6 +66,11 @@ test("a merged watcher gets progress after a failover, although another one star
       client("C", [create(300, "a"), { atMs: 2_000, kind: "progress" }]),
     ],
     crashMs: 1_000,
+  }));
+
+test("a merged watcher that starts at the next revision does not hold back progress", () =>
+  assertServed("grpc", {
+    clients: [client("A", [create(100, "a"), { ...create(200, "a"), start: 1 }, { atMs: 1_000, kind: "progress" }])],
   }));
 
 test("a stream that has had no watch during a revert gets progress afterwards", () =>

@@ -308,12 +308,9 @@ class ClientWatches implements MovableClient {
     return Math.min(requestRevision, this.#caller.session.revision);
   }
 
-  /** The watch at the member may have an earlier start than a watcher, which the member would have waited for. */
+  /** A client resumes after the reported revision, and the watch at the member may start earlier than a watcher. */
   #mayReport(revision: number, watchers: readonly Watcher[]): boolean {
-    const waitsForStart = this.#feed.link?.member.hasOrderedProgress === true;
-    const isReached = ({ startRevision, clientRevision }: Watcher): boolean =>
-      revision + 1 >= clientRevision && (revision >= startRevision || !waitsForStart);
-    return revision >= this.#revision && watchers.every(isReached);
+    return revision >= this.#revision && watchers.every(({ clientRevision }) => revision + 1 >= clientRevision);
   }
 
   // State and flow
