@@ -131,6 +131,14 @@ for (const change of [create(1_000, "b"), { atMs: 1_000, kind: "cancel", nth: 1 
   });
 }
 
+test("a stream does not try again to leave its shared feed while it creates a watch there", async () => {
+  // The last request comes after the attempt has failed, and before the member has responded to the one for "b".
+  const requests = [create(200, "a"), create(1_000, "b"), create(1_300, "c")];
+  const clients = [client("A", [create(100, "a")], { user: "expiring" }), client("B", requests, { user: "expiring" })];
+  const { world } = await runServed("grpc", { clients, expiryMs: 500 }, (run) => delayLinks(run, 900));
+  assert.equal(world.counts.get("a watch stream stays on its shared feed"), 1);
+});
+
 test("a progress request gets no response that the member gave before it", () =>
   assertServed(
     "grpc",

@@ -377,7 +377,10 @@ class ClientWatches implements MovableClient {
       this.#handover = undefined;
       for (const one of this.#listUnconfirmed()) if (one.watch === undefined) from.create([one]);
     };
-    if (from.clients.size === 1 || from.link?.member.hasOrderedProgress === false) from.create([watcher]);
+    // After a failed attempt, another would create the watches twice that the member has yet to confirm.
+    const { first } = this.#pending;
+    const isCreating = first instanceof Watcher && first.watch !== undefined;
+    if (from.clients.size === 1 || isCreating || from.link?.member.hasOrderedProgress === false) from.create([watcher]);
     else this.#handover = new Handover(this, { pool: this.#deps.pool, from, to: this.#openFeed(), onFailed });
   }
 
