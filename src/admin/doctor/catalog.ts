@@ -237,7 +237,7 @@ export const doctorCatalog = {
   }),
   "backup-pending": (p: { unit: string }) => ({
     severity: "note",
-    text: "they were enabled within the last hour, and the first is still to come",
+    text: "they were enabled within the last hour, and none has succeeded yet",
     remedy: `to take it now, run systemctl start ${p.unit}`,
   }),
   "backup-of-cluster": (p: { machine: string; ageHours: number }) => ({

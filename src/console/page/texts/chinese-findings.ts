@@ -326,7 +326,7 @@ const translations: Translations = {
     remedy: backupRemedy(p.unit),
   }),
   "backup-pending": (p) => ({
-    text: "备份在一小时内刚启用，第一份尚未生成",
+    text: "备份在一小时内刚启用，尚未有一份成功",
     remedy: `如需立即备份，请运行 systemctl start ${p.unit}`,
   }),
   "backup-of-cluster": (p) => ({
