@@ -68,6 +68,8 @@ export class Reservation {
   stalledSinceMs: MonotonicMs | undefined = undefined;
   /** Whether the client holds back this very call, so that traffic of its other calls does not explain the wait. */
   isHeldBack = false;
+  /** The time since which none of its queued output has been sent. Unlike `stalledSinceMs`, it is exact. */
+  unsentSinceMs: MonotonicMs | undefined = undefined;
   /** Set while the call cannot have had an effect. It fails the call with a status that says so. */
   refuse: (() => void) | undefined = undefined;
   isDropped = false;
@@ -166,6 +168,11 @@ export class Reservation {
   awaitClient(isAwaited: boolean): void {
     this.isHeldBack = false;
     this.stalledSinceMs = isAwaited ? this.account.budget.clock.monotonicMs() : undefined;
+  }
+
+  /** Call this when output begins to wait in a queue, and whenever some of it has been sent. */
+  noteOutput({ isQueued }: { readonly isQueued: boolean }): void {
+    this.unsentSinceMs = isQueued ? this.account.budget.clock.monotonicMs() : undefined;
   }
 
   /** Keeps the bytes counted until `release` is called. This is for work that continues after its client has left. */

@@ -255,3 +255,24 @@ test("a write is not dropped for the events that it causes", async () => {
   await clock.yield();
   assert.deepEqual(new Set(dropped), new Set(["watch"]));
 });
+
+for (const [kind, expected] of [
+  ["watches", "oldest"],
+  ["reads", "largest"],
+] as const) {
+  test(`if a burst of ${kind} exceeds the budget, those with the ${expected} output are dropped`, async () => {
+    const { clock, dropped, call } = testBudget(16 * mb);
+    const add = (name: string, count: number, bytes: number): void => {
+      for (let n = 0; n < count; n++) {
+        const reservation = call(name, bytes);
+        reservation.classify(kind);
+        reservation.noteOutput({ isQueued: true });
+      }
+    };
+    add("oldest", 100, 100_000);
+    await clock.advance(stalledClientMs / 10);
+    add("largest", 20, 400_000);
+    await clock.yield();
+    assert.deepEqual(new Set(dropped), new Set([expected]));
+  });
+}

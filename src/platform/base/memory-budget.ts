@@ -5,7 +5,8 @@
 //   above 1/2      a stream queues one response at a time
 //   above 3/4      large reservations wait, the smallest account first; stalled calls are dropped to make room
 //   above 7/8      small reservations wait too, and only one per account
-//   above all      the largest calls of the largest accounts are dropped, first those without an effect
+//   above all      the largest calls of the largest accounts are dropped, first those without an effect;
+//                  in a burst of events, first the watches whose output has waited longest
 //
 // An account within its equal share of the last quarter never waits and is never dropped, so other clients cannot
 // keep a light one out. Essential calls have a further reserve, as a client with many leases exceeds that share.
@@ -18,7 +19,7 @@ import {
   type Reservation,
   type SharedBudget,
 } from "./memory-account.ts";
-import { chooseDropped } from "./memory-shedding.ts";
+import { chooseDropped, type SheddingOptions } from "./memory-shedding.ts";
 import type { Clock, MonotonicMs, TcpSockets, Timer } from "./ports.ts";
 
 /** A call that holds no more than this is small: an ordinary put, get or watch. */
@@ -52,6 +53,8 @@ interface BudgetOptions {
   readonly tcp?: TcpSockets | undefined;
   readonly onShed?: (action: ShedAction, account: Pick<MemoryAccount, "address" | "bytes">) => void;
 }
+
+type Choice = Pick<SheddingOptions, "isEligible" | "compare">;
 
 interface Waiter extends PromiseWithResolvers<void> {
   readonly reservation: Reservation;
@@ -297,7 +300,7 @@ export class MemoryBudget implements SharedBudget {
       }
     }
     if (wantedBytes === 0) return;
-    this.#dropLargest(this.#bytes + wantedBytes - this.#largeBytesMax, this.#findStalled());
+    this.#dropLargest(this.#bytes + wantedBytes - this.#largeBytesMax, { isEligible: this.#findStalled() });
     this.#grant();
   }
 
@@ -317,8 +320,16 @@ export class MemoryBudget implements SharedBudget {
   /** Calls that make progress, and may have had an effect, are dropped only if the others do not free enough. */
   #dropExcess(): void {
     const isStalled = this.#findStalled();
-    this.#dropLargest(this.#bytes - this.#smallBytesMax, (one) => one.refuse !== undefined || isStalled(one));
-    if (this.#bytes > this.#bytesMax) this.#dropLargest(this.#bytes - this.#smallBytesMax, () => true);
+    const drop = (choice: Choice): void => this.#dropLargest(this.#bytes - this.#smallBytesMax, choice);
+    drop({ isEligible: (one) => one.refuse !== undefined || isStalled(one) });
+    // A burst of events exceeds the budget before any call is stalled, and a client that reads may then hold the most.
+    if (this.#bytes > this.#bytesMax && this.bytesOf("watches") > this.#bytesMax / 2) {
+      drop({
+        isEligible: (one) => one.kind === "watches" && one.unsentSinceMs !== undefined,
+        compare: (a, b) => a.unsentSinceMs! - b.unsentSinceMs!,
+      });
+    }
+    if (this.#bytes > this.#bytesMax) drop({ isEligible: () => true });
   }
 
   #findStalled(): (reservation: Reservation) => boolean {
@@ -327,9 +338,9 @@ export class MemoryBudget implements SharedBudget {
     return (reservation) => reservation.account.isStalled(reservation, nowMs);
   }
 
-  #dropLargest(wantedBytes: number, isEligible: (reservation: Reservation) => boolean): void {
+  #dropLargest(wantedBytes: number, choice: Choice): void {
     const reserves = { shareBytes: this.#shareBytes, reserveBytes: reserveShare * this.fullBytes };
-    for (const reservation of chooseDropped(this.#accounts, { wantedBytes, isEligible, ...reserves })) {
+    for (const reservation of chooseDropped(this.#accounts, { wantedBytes, ...choice, ...reserves })) {
       const { account } = reservation;
       this.#onShed?.(reservation === account.connection ? "dropped connection" : "dropped call", account);
       reservation.drop();

@@ -1,13 +1,15 @@
 // Which calls and connections the `MemoryBudget` drops when it needs memory back.
 import type { MemoryAccount, Reservation } from "./memory-account.ts";
 
-interface SheddingOptions {
+export interface SheddingOptions {
   readonly wantedBytes: number;
   /** The bytes that each account may keep. */
   readonly shareBytes: number;
   /** The additional bytes that the essential calls of all accounts may keep together, and so may their writes. */
   readonly reserveBytes: number;
   isEligible(reservation: Reservation): boolean;
+  /** An order that takes precedence over the size. */
+  compare?(a: Reservation, b: Reservation): number;
 }
 
 /**
@@ -17,7 +19,7 @@ interface SheddingOptions {
  */
 export function* chooseDropped(
   accounts: Iterable<MemoryAccount>,
-  { wantedBytes, shareBytes, reserveBytes, isEligible }: SheddingOptions,
+  { wantedBytes, shareBytes, reserveBytes, isEligible, compare = () => 0 }: SheddingOptions,
 ): Generator<Reservation, void> {
   if (wantedBytes <= 0) return;
   const large = [...accounts].filter(({ bytes, idleBytes }) => bytes - idleBytes > shareBytes);
@@ -37,7 +39,8 @@ export function* chooseDropped(
       rank -= reservation.bytes;
     }
   }
-  for (const { reservation } of candidates.sort((a, b) => b.rank - a.rank)) {
+  candidates.sort((a, b) => compare(a.reservation, b.reservation) || b.rank - a.rank);
+  for (const { reservation } of candidates) {
     if (wantedBytes <= 0) return;
     const { account } = reservation;
     if (reservation.isDropped || account.connection.isDropped) continue;

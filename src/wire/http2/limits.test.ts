@@ -210,6 +210,27 @@ test("headers, unconsumed input and queued output are charged to the budget unti
   assert.equal(budget.usedBytes, 0);
 });
 
+test("a stream's reservation has the time since which its queued output has not moved", async () => {
+  const { budget, clock } = testBudget(1_000_000);
+  const { client, handler } = serveRaw({ budget }, new RecordingHandler(() => {}));
+  client.beginShut();
+  client.write(client.headersFrame(1, endHeaders, postHead));
+  await client.settled();
+  const { stream } = handler.requests[0]!;
+  stream.sendHeaders([[":status", "200"]]);
+  const startMs = clock.monotonicMs();
+  const times = [];
+  for (const windowBytes of [0, 0, 500, 700]) {
+    if (windowBytes === 0) stream.sendPieces([Buffer.alloc(600)]);
+    else client.write(frame(FrameType.windowUpdate, 0, 1, uint32Bytes(windowBytes)));
+    await client.settled();
+    times.push(stream.memory.unsentSinceMs);
+    await clock.advance(10);
+  }
+  assert.deepEqual(times, [startMs, startMs, startMs + 20, undefined]);
+  client.hangUp();
+});
+
 test("a connection is closed at once if the budget has no room for it", async () => {
   const { client, server } = serveRaw({ budget: testBudget(10_000).budget });
   await client.closed;

@@ -358,6 +358,7 @@ export class Sender {
   /** Schedules a stream with queued data; sends at once if no other stream is waiting. */
   #serve(stream: Http2Stream): void {
     if (this.#ready.has(stream) || this.#overtaking.has(stream) || this.#blocked.has(stream)) return;
+    stream.memory.noteOutput({ isQueued: true });
     const isSmall = stream.queuedBytes < defaultFrameBytes && Buffer.isBuffer(stream.queue[0]);
     (isSmall ? this.#overtaking : this.#ready).add(stream);
     if (this.#ready.size + this.#overtaking.size === 1) this.pump();
@@ -376,6 +377,7 @@ export class Sender {
     const isSent = Buffer.isBuffer(front) ? this.#sendQueued(stream, room) : this.#sendPulled(stream, front, room);
     if (!isSent || stream.isClosed) return false;
     this.#passCallbacks(stream);
+    stream.memory.noteOutput({ isQueued: stream.queue.length > 0 });
     if (stream.stalledSweeps > 0) stream.memory.awaitClient(false);
     stream.stalledSweeps = 0;
     if (stream.isDrainWanted && stream.queuedBytes <= this.#streamBytesMax / 2) {
