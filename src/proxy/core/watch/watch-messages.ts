@@ -129,8 +129,10 @@ export class RevisionScanner {
     if (tag === undefined) {
       while (offset > (this.#ends.at(-1) ?? offset)) this.#ends.pop();
     } else if (tag !== revisionPath[this.#ends.length]) return (tag & 7) === 2 ? value : 0;
-    else if (tag === revisionPath.at(-1)) [this.firstRevision, this.lastRevision] = [this.firstRevision || value, value];
-    else this.#ends.push(offset + value);
+    else if (tag === revisionPath.at(-1)) {
+      this.firstRevision ||= value;
+      this.lastRevision = value;
+    } else this.#ends.push(offset + value);
     return 0;
   }
 }
