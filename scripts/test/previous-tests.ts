@@ -29,8 +29,12 @@ const operatorScript = "test/appliance/machines";
 
 /** It starts a program without the helpers by which `needsBuild` recognizes a test. */
 const addedFiles = ["test/server/container/entry.test.ts"];
-/** It starts only upstream's programs. */
-const omittedFiles = ["test/recordings/recordings.full.test.ts"];
+const omittedFiles = [
+  // It starts only upstream's programs.
+  "test/recordings/recordings.full.test.ts",
+  // A changed dialog makes it leave a learner behind, whose random ID decides whether the next test fails.
+  "test/console/page/cluster.full.test.ts",
+];
 
 /** The files of the previous release that have lost or changed a line. A file that has only grown tests no less. */
 function listRewritten(): Set<string> {

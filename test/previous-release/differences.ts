@@ -39,11 +39,6 @@ export const differences: readonly Difference[] = [
       "a backup that cannot be copied is kept, and the command fails",
       "may be of another cluster",
     ],
-    [
-      "test/admin/backup/copies.test.ts",
-      "the backup of an empty cluster on a new machine does not become the latest copy",
-      "may be of another cluster",
-    ],
   ]),
   ...explain("It counts the files, and the new backup has a marker of its history.", "With several histories", [
     ["test/admin/backup/backup.test.ts", "a cluster that is older than its backups does not remove them", "-r5000.db"],
@@ -112,6 +107,11 @@ export const differences: readonly Difference[] = [
       "test/console/backend/visitors.test.ts",
       "live changes continue when the token of the command has expired",
       "reading 'canceled'",
+    ],
+    [
+      "test/console/backend/machine.test.ts",
+      "backups and writers are shown, and a browser opens, while no member responds",
+      "api/host: 401",
     ],
     ["test/console/backend/visitors.test.ts", "the password may be the operator's, and typed", "405 !== 303"],
   ]),
@@ -236,6 +236,116 @@ export const differences: readonly Difference[] = [
   ]),
   ...explain("A member named root is refused with another message.", "`init` no longer writes that certificate", [
     ["test/lifecycle/refusals.test.ts", "a command that refuses has changed no file > init", "root is the name of"],
+  ]),
+  ...explain(
+    "The console has other buttons.",
+    "refreshes every section, marks what is out of date, and offers only actions",
+    [
+      [
+        "test/console/page/access.full.test.ts",
+        "a reader logs in, sees only permitted keys, and cannot write",
+        "name: 'Edit'",
+      ],
+      ["test/console/page/access.full.test.ts", "the displayed commands have the described effect", "name: 'Refresh'"],
+      [
+        "test/console/page/keys.full.test.ts",
+        "a concurrent change is not silently overwritten",
+        "name: 'Keep my edits'",
+      ],
+      [
+        "test/console/page/keys.full.test.ts",
+        "the history shows each version's diff, includes versions before a deletion, and restores one",
+        "name: 'Find versions before deletion'",
+      ],
+    ],
+  ),
+  ...explain(
+    "The page's own API names the serving member in the list of members, which it refreshes.",
+    "refreshes every section",
+    [["test/console/backend/member.test.ts", "a member serves its own data", "member.test.ts:54"]],
+  ),
+  ...explain("The recovery raises the revision.", "A recovery or an accepted loss raises the revision", [
+    [
+      "test/admin/cluster/recover.test.ts",
+      "the most up-to-date survivor continues with all data, and the other one rejoins",
+      '"Revision" : 1000000000',
+    ],
+  ]),
+  ...explain("Doctor has a further note.", "Doctor reports missing compaction", [
+    [
+      "test/bin/etcdctl/doctor.test.ts",
+      "the doctor finds a healthy cluster, and reports on its backups",
+      "the history has never been compacted",
+    ],
+    [
+      "test/bin/etcdctl/doctor.test.ts",
+      "the doctor finds missing members and a lost quorum",
+      "the history has never been compacted",
+    ],
+  ]),
+  ...explain("Its stand-in for SSH cannot run the check of the other machines.", "allow `etcd --check-config` too", [
+    [
+      "test/lifecycle/enable-tls.test.ts",
+      "the cluster ends as init --tls would have made it, and plain clients work until the last step",
+      "Error: on m2",
+    ],
+    [
+      "test/lifecycle/automation.test.ts",
+      "commands converge, and report whether they have changed anything > a rolling restart reaches the other machines through --ssh-command",
+      "on: not found",
+    ],
+  ]),
+  ...explain("It expects no recommended settings without the flag.", "`--recommended` is the default", [
+    [
+      "test/lifecycle/automation.test.ts",
+      "commands converge, and report whether they have changed anything > a new cluster is written once",
+      "/history grows/",
+    ],
+    [
+      "test/lifecycle/automation.test.ts",
+      "commands converge, and report whether they have changed anything > a join file brings the recommended settings, and those of the host win",
+      "--yes --recommended",
+    ],
+  ]),
+  ...explain("The test before it fails, and leaves its proxy.", "`--recommended` is the default", [
+    [
+      "test/lifecycle/automation.test.ts",
+      "commands converge, and report whether they have changed anything > members are removed and revoked, unless that is unsafe",
+      "'p2'",
+    ],
+  ]),
+  ...explain("It looks for the marker files of format 3.", "converts a member's marker files", [
+    [
+      "test/server/cluster/quota-alarm.test.ts",
+      "a single member with authentication ends its alarm after a restart with a larger quota",
+      "existsSync(marker)",
+    ],
+    [
+      "test/store/durability/damaged-store.test.ts",
+      "a store without a valid manifest is rebuilt from a complete WAL",
+      "STATE.copy",
+    ],
+  ]),
+  ...explain("A member without the setting now has it.", "`ETCD_AUTO_DISARM_QUOTA_ALARM` is `true`", [
+    [
+      "test/server/cluster/quota-alarm.test.ts",
+      "the alarm stays beside a member without the setting, which records nothing",
+      "no report from m2",
+    ],
+  ]),
+  ...explain("The labels have another order.", "The labels in `/metrics` are sorted by name", [
+    [
+      "test/conformance/appliance-version.test.ts",
+      "a member reports them in /version, the metrics and its status, also through the proxies",
+      '{appliance_commit="test",appliance_version',
+    ],
+  ]),
+  ...explain("The watch gets the events instead of failing.", "Proxies ended healthy watches", [
+    [
+      "test/overload/proxies.test.ts",
+      "a gRPC proxy joins the events of a revision, and fails the watch if they exceed its memory",
+      "/exceed the memory of this proxy/",
+    ],
   ]),
   ...explain("It runs the script by its former name.", "the script `/usr/lib/etcd/import-official-data`", [
     [
