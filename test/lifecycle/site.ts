@@ -143,8 +143,7 @@ export class Site implements Installation {
     for (let n = 2; n <= size; n++) this.members.push(await this.addHost(`m${n}`, addresses[n - 1]!, first.ports));
     const list = this.members.map(({ name, address }) => `${name}=${address}`).join();
     const place = (host: Host) => ["--name", host.name, "--data-dir", host.at("data"), ...host.portFlags];
-    // A member that is replaced or joins by hand would lack the recommended settings of the others.
-    const init = ["init", "--recommended=false", "--cluster", list];
+    const init = ["init", "--cluster", list];
     const printed = await first.ctl(...init, ...place(first), ...flags);
     for (const host of flags.includes("--tls") ? [] : this.members.slice(1)) {
       await host.ctl(...init, ...place(host), "--token", /--token (\S+)/.exec(printed)![1]!);

@@ -1,7 +1,7 @@
 // The settings file of a machine that joins a cluster, as a member or as a proxy.
 
 import { settingByVariable } from "../../platform/config/index.ts";
-import { describeLostSettings, listEdits, localizeSettings, type PortableSettings } from "../init/operator-settings.ts";
+import { describeLostSettings, listEdits, localizeSettings } from "../init/operator-settings.ts";
 import { type JoinPlan, joinSettings, type ProxyPlan, proxySettings, recommendSettings } from "../init/plan.ts";
 import { withRenewal } from "../init/secure-cluster.ts";
 import type { Reporter } from "../reporter.ts";
@@ -12,13 +12,7 @@ import { MachineConfig } from "../settings/machine-config.ts";
 import { describeOtherOwner } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
 
-type Joining =
-  | ProxyPlan
-  | (JoinPlan & {
-      readonly initialCluster: string;
-      /** The settings of another member. They apply unless this machine has its own values. */
-      readonly inherited?: PortableSettings | undefined;
-    });
+type Joining = ProxyPlan | (JoinPlan & { readonly initialCluster: string });
 
 export interface Rewrite {
   readonly isNeeded: boolean;

@@ -3,13 +3,7 @@
 import type { Stats } from "node:fs";
 import { lstat, readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import {
-  type ConditionReport,
-  conditionsPath,
-  errorMessage,
-  type Finding,
-  formatHexId,
-} from "../../platform/base/index.ts";
+import { errorMessage, type Finding } from "../../platform/base/index.ts";
 import {
   type Backup,
   describeBackup,
@@ -24,8 +18,8 @@ import { backupDirectoryDefault, backupVariable } from "../backup/settings.ts";
 import { describeUncopied, readCopyFailure } from "../backup/state-files.ts";
 import { type Doubt, findDoubt } from "../backup/verification.ts";
 import type { ConnectOptions } from "../connection.ts";
-import { fetchPage } from "../fetch-page.ts";
 import { findHiddenUnits } from "../hidden-units.ts";
+import { fetchMemberReport } from "../observe/fetch-report.ts";
 import { parseConf } from "../settings/edit-conf.ts";
 import { finding } from "./catalog.ts";
 import type { LocalHost } from "./examine-host.ts";
@@ -194,15 +188,11 @@ export async function examineClusterBackups(
   { clientOptions, options }: ConnectOptions,
 ): Promise<Finding[]> {
   const query = async ({ id, name, clientUrls }: (typeof members)[number]) => {
-    const endpoint = servers.find(({ memberId }) => memberId === id)?.endpoint ?? clientUrls[0];
-    if (endpoint === undefined) return [];
-    const request = { path: conditionsPath, timeoutMs: options.timeoutMs || 5_000 };
-    const { text } = await fetchPage({ ...clientOptions, endpoints: [endpoint] }, request);
-    const report = JSON.parse(text) as ConditionReport;
-    const isThatMember = report.role === "member" && report.memberId === formatHexId(id);
-    return isThatMember && report.backupAtMs ? [{ name, atMs: report.backupAtMs }] : [];
+    const url = servers.find(({ memberId }) => memberId === id)?.endpoint ?? clientUrls[0];
+    const report = await fetchMemberReport(clientOptions, { id, url, timeoutMs: options.timeoutMs || 5_000 });
+    return report?.backupAtMs ? [{ name, atMs: report.backupAtMs }] : [];
   };
-  const reports = (await Promise.all(members.map((member) => query(member).catch(() => [])))).flat();
+  const reports = (await Promise.all(members.map(query))).flat();
   const [newest] = reports
     .filter(({ atMs }) => atMs <= now.getTime() + clockErrorMsMax)
     .sort((a, b) => b.atMs - a.atMs);

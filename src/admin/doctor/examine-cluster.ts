@@ -80,7 +80,7 @@ function examineIdentity({ servers }: ClusterFacts): Finding[] {
 function examineCompaction({ servers }: ClusterFacts): Finding[] {
   const reporting = servers.filter(({ setup, metrics }) => setup !== undefined && metrics !== undefined);
   const isCompacted = ({ setup, metrics }: ServerFacts): boolean =>
-    setup!.hasAutoCompaction || (metrics!.get("etcd_debugging_mvcc_compact_revision") ?? 0) > 0;
+    setup!.autoCompaction.retention !== "0" || (metrics!.get("etcd_debugging_mvcc_compact_revision") ?? 0) > 0;
   return reporting.length === 0 || reporting.some(isCompacted) ? [] : [finding("compaction-missing", aboutCluster)];
 }
 

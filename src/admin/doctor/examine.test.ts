@@ -234,18 +234,29 @@ test("slow fsyncs are not blamed on the disk while the member waits for a CPU", 
 });
 
 test("missing compaction is reported unless a member or a client compacts, or no member tells", () => {
-  const setup = { hasAutoCompaction: false, isOpen: false };
+  const setup = { autoCompaction: { mode: "periodic", retention: "0" } as const, isOpen: false };
   const isReported = (...servers: ServerFacts[]) =>
     examineCluster(cluster({ servers })).some(({ code }) => code === "compaction-missing");
   assert.equal(isReported(server({ setup }), server()), true);
   assert.equal(isReported(server()), false);
-  assert.equal(isReported(server({ setup }), server({ setup: { ...setup, hasAutoCompaction: true } })), false);
+  assert.equal(
+    isReported(
+      server({ setup }),
+      server({ setup: { ...setup, autoCompaction: { mode: "periodic", retention: "24h0m0s" } } }),
+    ),
+    false,
+  );
   assert.equal(isReported(server({ setup, metrics: parseMetrics("etcd_debugging_mvcc_compact_revision 7\n") })), false);
 });
 
 test("a member that admits anybody is reported, also if doctor reaches it on loopback", () => {
   const list = (isOpen: boolean) =>
-    issues(examineServer(server({ setup: { hasAutoCompaction: true, isOpen } }), cluster()));
+    issues(
+      examineServer(
+        server({ setup: { autoCompaction: { mode: "periodic", retention: "24h0m0s" }, isOpen } }),
+        cluster(),
+      ),
+    );
   assert.match(list(true).join(), /^warning: any host that reaches it/);
   assert.deepEqual(list(false), []);
 });

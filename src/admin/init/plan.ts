@@ -46,6 +46,8 @@ export interface ClusterPlan extends Place {
 
 export interface JoinPlan extends Place {
   readonly kind: "join";
+  /** Settings of other members, for `planRewrite`. They apply unless this machine has its own values. */
+  readonly inherited?: PortableSettings | undefined;
   readonly address: string;
   readonly learner: boolean;
   /** Whether init adds the member to the cluster, instead of leaving that to the operator. */
@@ -214,8 +216,8 @@ export function url(
 }
 
 /**
- * The settings of `--recommended`, except for those that the operator has chosen. A joining member gets no retention:
- * as the leader, it would apply it to the whole cluster.
+ * The settings of `--recommended`, except for those that the operator has chosen. A joining member gets no retention
+ * of its own: as the leader, it would apply it to the whole cluster.
  */
 export function recommendSettings(plan: Plan, chosen: ConfValues): ConfValues {
   const settings: Pair[] = [["ETCD_READABLE_JOURNAL", "true"]];

@@ -33,7 +33,12 @@ export async function recommend(plan: Plan, { isWanted, old }: Situation): Promi
     new Map([...existing].filter(([variable]) => variables.includes(variable) && !chosen.has(variable)));
   const hasData = existing.size > 0 && (await isOccupied(join(plan.dataDir, "member")).catch(() => true));
   if (plan.kind === "join") {
-    const kept = keep(formerVariable, "ETCD_READABLE_JOURNAL", "ETCD_AUTO_COMPACTION_RETENTION");
+    const kept = keep(
+      formerVariable,
+      "ETCD_READABLE_JOURNAL",
+      "ETCD_AUTO_COMPACTION_MODE",
+      "ETCD_AUTO_COMPACTION_RETENTION",
+    );
     return { settings: new Map([...kept, ...(isWanted ? recommended : [])]), startsBackups: !hasData };
   }
   const comparison = { existing, joined: undefined, otherHostsDirectory: "", isExact: false, isTokenGenerated: true };

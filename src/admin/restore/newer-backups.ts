@@ -1,11 +1,10 @@
 // Each member has its own backups. Without a bucket, only a running member can tell that it has a newer one.
 import type { ClientOptions } from "../../client/light/index.ts";
-import { type ConditionReport, conditionsPath, formatHexId } from "../../platform/base/index.ts";
 import { clockErrorMsMax } from "../backup/limits.ts";
 import type { ChosenPoint } from "../backup/recorded.ts";
 import { formatTime } from "../backup/revision-at-time.ts";
 import { AdminError } from "../error.ts";
-import { fetchPage } from "../fetch-page.ts";
+import { fetchMemberReport } from "../observe/fetch-report.ts";
 import type { RestoreSubject } from "./plan-restore.ts";
 
 const requestTimeoutMs = 3_000;
@@ -23,16 +22,12 @@ export async function rejectOlderPoint(
   { clientOptions, known, nowMs, settings }: Cluster,
 ): Promise<void> {
   const query = async ({ id, name, clientUrls: [url] }: Cluster["known"]["members"][number]) => {
-    if (id === undefined || url === undefined || name === settings.name) return [];
-    const request = { path: conditionsPath, timeoutMs: requestTimeoutMs };
-    const report = JSON.parse(
-      (await fetchPage({ ...clientOptions, endpoints: [url] }, request)).text,
-    ) as ConditionReport;
-    const isThatMember = report.role === "member" && report.memberId === formatHexId(id);
-    return isThatMember && report.backupAtMs ? [{ name, takenAtMs: report.backupAtMs }] : [];
+    if (id === undefined || name === settings.name) return [];
+    const report = await fetchMemberReport(clientOptions, { id, url, timeoutMs: requestTimeoutMs });
+    return report?.backupAtMs ? [{ name, takenAtMs: report.backupAtMs }] : [];
   };
   const pointMs = Math.max(atMs, backup.takenAtMs);
-  const [newest] = (await Promise.all(known.members.map((member) => query(member).catch(() => []))))
+  const [newest] = (await Promise.all(known.members.map(query)))
     .flat()
     .filter(({ takenAtMs }) => takenAtMs > pointMs + sameRunMsMax && takenAtMs <= nowMs + clockErrorMsMax)
     .sort((a, b) => b.takenAtMs - a.takenAtMs);

@@ -27,7 +27,8 @@ export type ConditionReport = { readonly conditions: readonly Finding[] } & (
 
 /** Choices that are no faults of the member, but about which doctor advises. */
 export interface MemberSetup {
-  readonly hasAutoCompaction: boolean;
+  /** As in the settings. The retention is "0" if automatic compaction is off. */
+  readonly autoCompaction: { readonly mode: "periodic" | "revision"; readonly retention: string };
   /** Whether other machines can use it with neither a client certificate nor a user. */
   readonly isOpen: boolean;
 }

@@ -69,6 +69,14 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
       assert.doesNotMatch(await plan(...how, "--recommended=false"), /daily backup/);
     }
   });
+  await t.test("a member that joins gets the cluster's retention, unless the operator chooses", async () => {
+    const join = ["init", "--join", "--name=m3", "--address", machines.hosts[2]!, ...machines.ports, "--file=-"];
+    const listCompaction = async (...args: string[]) =>
+      (await operator.run(...join, ...args)).stdout.match(/(?<=^ETCD_AUTO_COMPACTION_).*/gm);
+    assert.deepEqual(await listCompaction(), ["RETENTION=24h0m0s"]);
+    assert.deepEqual(await listCompaction("ETCD_AUTO_COMPACTION_MODE=revision"), ["MODE=revision"]);
+    assert.equal(await listCompaction("--recommended=false"), null);
+  });
   const replacing = operator.begin(...replace);
   await replacing.until(/start it: etcd --config-file/, 60_000);
   replacing.kill("SIGKILL");

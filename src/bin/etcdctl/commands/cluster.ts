@@ -286,7 +286,7 @@ Without --single, --cluster, --join or --proxy it prompts at the terminal. --for
 Operands such as ETCD_ENABLE_V2=true add settings. In a URL, {address} stands for the machine's address.
 A new cluster or single member gets ETCD_READABLE_JOURNAL=true and ETCD_AUTO_COMPACTION_RETENTION=24h, and every new member a daily backup.
 A new proxy gets ETCD_READABLE_JOURNAL=true, and its own URL as ETCD_ADVERTISE_CLIENT_URLS. --recommended=false omits all that.
-A machine that is already set up keeps what it has, and a joining member never gets a retention of its own.
+A machine that is already set up keeps what it has, and a joining member gets the cluster's retention.
 For Kubernetes, add ETCD_AUTO_COMPACTION_RETENTION=0.
 With --auth and TLS, root has no password and logs in with the admin certificate. Without TLS, init prompts for a password,
 or reads it from standard input if that is no terminal.

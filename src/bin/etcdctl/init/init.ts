@@ -10,6 +10,7 @@ import type { SetupOptions } from "../../../admin/cluster/options.ts";
 import { planProxyFromFile } from "../../../admin/cluster/proxy-from-file.ts";
 import { planSettingsFromFile } from "../../../admin/cluster/settings-from-file.ts";
 import { planTlsFromFile } from "../../../admin/cluster/tls-from-file.ts";
+import { fetchRetention } from "../../../admin/init/cluster-retention.ts";
 import { parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
 import type { MemberReport } from "../../../admin/observe/member-report.ts";
@@ -76,9 +77,13 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
     const certificates = certificateDirectory(flags.text("file"));
     await useMemberCertificate(flags, { name, address: flags.text("address") || "ADDRESS", certificates });
   }
-  const access = new ClusterAccess(await readConnectOptions(invocation));
-  const readPlan = (former: MemberReport | undefined): JoinPlan => readReplacementPlan(flags, former);
+  const connect = await readConnectOptions(invocation);
+  const access = new ClusterAccess(connect);
   const options = readSetupOptions(invocation);
+  // A machine that has the member's settings keeps them.
+  const inherits = flags.bool("recommended") && own === undefined;
+  const inherited = inherits ? await fetchRetention(connect, Object.keys(options.givenSettings)) : {};
+  const readPlan = (former: MemberReport | undefined) => ({ ...readReplacementPlan(flags, former), inherited });
   await confirmAndRun(invocation, async () => {
     const task = await prepareReplacement(access, { ...options, name, readPlan });
     // A member that is replaced already keeps what it has, since scripts repeat the command.

@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { runTask } from "../../../admin/cluster/steps.ts";
+import { fetchRetention } from "../../../admin/init/cluster-retention.ts";
 import {
   installConf,
   isInstalled,
@@ -79,10 +80,9 @@ async function readSetup(invocation: CliInvocation): Promise<Setup> {
   const flagged = readPlan(flags, makeToken);
   checkAuthFlag(flags, flagged);
   const asked = await withRenewal({ ...flagged, givenSettings: operands }, readCertPaths(flags));
-  const { settings, startsBackups } = await recommend(asked, {
-    isWanted: flags.isGiven("recommended") ? flags.bool("recommended") : undefined,
-    old: flags.text("file") === "-" ? undefined : await MachineConfig.read(flags.text("file")),
-  });
+  const isWanted = flags.isGiven("recommended") ? flags.bool("recommended") : undefined;
+  const old = flags.text("file") === "-" ? undefined : await MachineConfig.read(flags.text("file"));
+  const { settings, startsBackups } = await recommend(asked, { isWanted, old });
   const plan = { ...asked, givenSettings: { ...Object.fromEntries(settings), ...operands } };
   const common = { plan, isInteractive, startsBackups };
   if (plan.kind !== "join") {
@@ -94,7 +94,10 @@ async function readSetup(invocation: CliInvocation): Promise<Setup> {
   const found = await joinCluster(connect, { ...plan, add: false });
   const isAdding = plan.add && found.memberId === undefined;
   const join = async () => (isAdding && !flags.bool("dry-run") ? joinCluster(connect, plan) : found);
-  return { ...common, secured, found, isAdding, join };
+  const inherits = isWanted !== false && old?.isSetUp !== true;
+  const retention = inherits ? await fetchRetention(connect, Object.keys(operands)) : {};
+  const givenSettings = { ...retention, ...plan.givenSettings };
+  return { ...common, plan: { ...plan, givenSettings }, secured, found, isAdding, join };
 }
 
 async function printSettings(invocation: CliInvocation, { plan, isAdding, join }: Setup): Promise<void> {

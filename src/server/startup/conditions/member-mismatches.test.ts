@@ -54,6 +54,6 @@ test("a member is open if a network listener needs neither a certificate nor a u
   assert.equal(await isOpen("https://10.0.0.1:2379,http://10.0.0.1:4001", mutual), true);
   for (const [retention, isOn] of Object.entries({ 0: false, "1h": true })) {
     const flags = [`--auto-compaction-retention=${retention}`];
-    assert.equal((await describe("http://127.0.0.1:2379", { flags })).hasAutoCompaction, isOn);
+    assert.equal((await describe("http://127.0.0.1:2379", { flags })).autoCompaction.retention !== "0", isOn);
   }
 });

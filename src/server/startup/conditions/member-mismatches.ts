@@ -2,6 +2,7 @@ import { createCondition, type Finding, type MemberSetup } from "../../../platfo
 import type { Settings } from "../../../platform/config/index.ts";
 import type { Member } from "../../core/index.ts";
 import { admitsAnyHost, compareCluster, compareRole } from "../../process/index.ts";
+import { describeAutoCompaction } from "./peer-comparison.ts";
 
 /** The conditions in which a member's data does not fit its settings. */
 export function listMemberMismatches(settings: Settings, { members, raft, status }: Member): Finding[] {
@@ -17,9 +18,8 @@ export function listMemberMismatches(settings: Settings, { members, raft, status
 }
 
 export function describeSetup(settings: Settings, { status }: Member): MemberSetup {
-  const { kind } = settings.autoCompactionRetention;
   return {
-    hasAutoCompaction: kind === "periodic" || kind === "revision",
+    autoCompaction: describeAutoCompaction(settings),
     isOpen: admitsAnyHost(settings) && !status.isAuthEnabled,
   };
 }

@@ -1,4 +1,5 @@
 // Compares this member's clock, release and settings with what the others report when they are probed.
+import type { MemberSetup } from "../../../platform/base/index.ts";
 import {
   applianceVersion,
   type Clock,
@@ -26,8 +27,7 @@ type Sample = PeerProbe & { readonly name: string };
  * set.
  */
 export function listTraits(settings: Settings): ProbeListener["traits"] {
-  const retention = settings.autoCompactionRetention;
-  const kept = retention.kind === "revision" ? String(retention.revisions) : "0";
+  const { mode, retention } = describeAutoCompaction(settings);
   const formatPresence = (isSet: boolean): string => (isSet ? "set" : "unset");
   return {
     release: applianceVersion,
@@ -37,8 +37,8 @@ export function listTraits(settings: Settings): ProbeListener["traits"] {
     ETCD_MAX_REQUEST_BYTES: String(settings.maxRequestBytes),
     ETCD_MAX_TXN_OPS: String(settings.maxTxnOps),
     ETCD_MAX_LEARNERS: String(settings.maxLearners),
-    ETCD_AUTO_COMPACTION_MODE: retention.kind === "revision" ? "revision" : "periodic",
-    ETCD_AUTO_COMPACTION_RETENTION: retention.kind === "periodic" ? formatGoDuration(retention.periodMs) : kept,
+    ETCD_AUTO_COMPACTION_MODE: mode,
+    ETCD_AUTO_COMPACTION_RETENTION: retention,
     ETCD_AUTO_DISARM_QUOTA_ALARM: String(settings.autoDisarmQuotaAlarm),
     ETCD_PRE_VOTE: String(settings.preVote),
     ETCD_STRICT_RECONFIG_CHECK: String(settings.strictReconfigCheck),
@@ -55,6 +55,11 @@ export function listTraits(settings: Settings): ProbeListener["traits"] {
       ETCD_CLIENT_CRL_FILE: formatPresence(settings.clientCrlFile !== ""),
     }),
   };
+}
+
+export function describeAutoCompaction({ autoCompactionRetention: kept }: Settings): MemberSetup["autoCompaction"] {
+  if (kept.kind === "revision") return { mode: "revision", retention: String(kept.revisions) };
+  return { mode: "periodic", retention: kept.kind === "periodic" ? formatGoDuration(kept.periodMs) : "0" };
 }
 
 export class PeerComparison implements ProbeListener {
