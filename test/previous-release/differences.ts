@@ -287,7 +287,7 @@ export const differences: readonly Difference[] = [
     [
       "test/lifecycle/enable-tls.test.ts",
       "the cluster ends as init --tls would have made it, and plain clients work until the last step",
-      "Error: on m2",
+      "): exit status 1",
     ],
     [
       "test/lifecycle/automation.test.ts",
