@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdir, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { generateHybridIdentity, generateX25519Identity, identityToRecipient } from "age-encryption";
 import { findPoint } from "../../../src/admin/restore/find-point.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
@@ -87,4 +88,12 @@ test("a recipient that is mistyped, or a private key, is rejected without being 
     const { exit, stderr } = await place.run("127.0.0.1:1", ["--copy-to=/bin/false", "--encrypt-to", recipient]);
     assert.deepEqual([exit, /public key/.test(stderr), stderr.includes(recipient)], [128, true, false]);
   }
+});
+
+test("a post-quantum key is rejected beside a classic one", async (t) => {
+  const identities = [await generateHybridIdentity(), await generateX25519Identity()];
+  const recipients = (await Promise.all(identities.map((one) => identityToRecipient(one)))).join();
+  const place = await BackupPlace.make(t);
+  const { exit, stderr } = await place.run("127.0.0.1:1", ["--copy-to=/bin/false", "--encrypt-to", recipients]);
+  assert.deepEqual([exit, /mix post-quantum and classic/.test(stderr)], [128, true]);
 });
