@@ -1,6 +1,6 @@
 # A cluster of three members on one machine:
 #
-#   docker load --input dist/images/etcd-appliance_1.4.0_amd64.tar
+#   docker load --input dist/images/etcd-appliance_2.0.0_amd64.tar
 #   docker compose --file packaging/container/compose.yaml up --detach
 #   docker compose --file packaging/container/compose.yaml exec etcd1 etcdctl put greeting hello
 #
@@ -8,7 +8,7 @@
 name: etcd
 
 x-member: &member
-  image: etcd-appliance:1.4.0
+  image: etcd-appliance:2.0.0
   restart: unless-stopped
   read_only: true
   stop_grace_period: 30s

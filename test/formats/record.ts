@@ -1,7 +1,7 @@
 // `APPLIANCE_TEST_BUILD=<dist> node test/formats/record.ts` writes testdata/release-<version>.tar.gz: two data
 // directories and a backup with recorded changes, and the contents that this build reported for them. Of the older
 // samples, format-1 is from 0.1.0, and format-2, from 0.2.0, adds the saved key index and users. Release 1.0.0 has
-// format 2 as well, and 1.1.0 to 1.4.0 have format 3.
+// format 2 as well, 1.1.0 to 1.4.0 have format 3, and 2.0.0 has format 4.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
