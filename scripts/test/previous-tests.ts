@@ -26,6 +26,8 @@ const programSources = ["src/bin", "src/admin/durable-changes.ts"];
 /** These play the operator, who runs whichever commands a program prints. */
 const operatorSource = "test/support/copy-files.ts";
 const operatorScript = "test/appliance/machines";
+/** It clears the machine between sections, and so has to know all that today's packages leave. */
+const hostScript = "test/appliance/host";
 
 /** It starts a program without the helpers by which `needsBuild` recognizes a test. */
 const addedFiles = ["test/server/container/entry.test.ts"];
@@ -99,7 +101,7 @@ export async function testPreviousPackages({ tree, cache, tests }: PackageRun): 
   const parts = [0, 1].map((part) => rewritten.filter((_, at) => at % 2 === part)).filter(({ length }) => length > 0);
   if (parts.length === 0) return true;
   checkOut(tree);
-  copyFileSync(join(root, operatorScript), join(tree, operatorScript));
+  for (const path of [operatorScript, hostScript]) copyFileSync(join(root, path), join(tree, path));
   if (!(await succeeds(script, ["--cache", cache, "--keep", keptDirectory, "--prepare"]))) return false;
   if (!(await succeeds(script, ["--cache", cache, "--prepare"], { cwd: tree }))) return false;
   const runPart = (part: readonly string[]) =>
