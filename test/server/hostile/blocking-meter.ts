@@ -20,9 +20,14 @@ interface Iteration {
   readonly cpuMs: number;
 }
 
-function readClocks(): { readonly ms: number; readonly cpuMs: number; readonly sampledMs: number } {
+function readClocks(countsKernel: boolean): {
+  readonly ms: number;
+  readonly cpuMs: number;
+  readonly sampledMs: number;
+} {
   const { user, system } = process.threadCpuUsage();
-  return { ms: performance.now(), cpuMs: (user + system) / microsecondsPerMs, sampledMs: sampledCpuMs() };
+  const cpuMs = (countsKernel ? user + system : user) / microsecondsPerMs;
+  return { ms: performance.now(), cpuMs, sampledMs: sampledCpuMs() };
 }
 
 type Pause = Pick<PerformanceEntry, "startTime" | "duration">;
@@ -31,15 +36,18 @@ export class BlockingMeter {
   readonly #observer = new PerformanceObserver((list) => this.#pauses.push(...list.getEntries()));
   #pauses: Pause[] = [];
   #iterations: Iteration[] = [];
-  #last = readClocks();
+  readonly #countsKernel: boolean;
+  #last: ReturnType<typeof readClocks>;
 
-  constructor() {
+  constructor({ countsKernel = true } = {}) {
+    this.#countsKernel = countsKernel;
+    this.#last = readClocks(countsKernel);
     this.#observer.observe({ entryTypes: ["gc"] });
   }
 
   /** To be called once in each iteration. */
   tick(): void {
-    const now = readClocks();
+    const now = readClocks(this.#countsKernel);
     // Continuous work exceeds its sampled time by less than one period. Anything more is a pause of the virtual CPU.
     const cpuMs = Math.min(now.cpuMs - this.#last.cpuMs, now.sampledMs - this.#last.sampledMs + samplePeriodMs);
     if (cpuMs > longMs) this.#iterations.push({ fromMs: this.#last.ms, toMs: now.ms, cpuMs });

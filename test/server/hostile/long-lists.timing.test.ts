@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
 import { LongLists } from "../../../src/server/api/long-lists.ts";
 import { readLimits } from "../../../src/server/limits-file/watch-limits-file.ts";
 import type { Backend } from "../../../src/store/backend/index.ts";
@@ -18,19 +19,24 @@ import { BlockingMeter, blockedMsMax } from "./blocking-meter.ts";
 
 const { LeaseTimeToLiveResponse } = etcdserverpb;
 
+// The meter leaves out garbage collections, but V8 does not report the steps of incremental marking. With a million
+// leases, one takes up to 65 ms.
+setFlagsFromString("--no-incremental-marking");
+
 const many = 1_000_000;
 /** Fewer than the server applies in one iteration, as it checks the clock after each. */
 const stepItems = 200;
 
 /** Runs `work`, and fails if the event loop was blocked for too long at a time. */
 async function assertNonBlocking<T>(t: TestContext, what: string, work: () => Promise<T>): Promise<T> {
+  // The kernel only provides fresh pages here. In a virtual machine, those of a growing array can take 100 ms.
+  const meter = new BlockingMeter({ countsKernel: false });
   const running = work();
   let isDone = false;
   const done = (): void => {
     isDone = true;
   };
   running.then(done, done);
-  const meter = new BlockingMeter();
   while (!isDone) {
     await nextTurn();
     meter.tick();
