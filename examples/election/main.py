@@ -14,8 +14,8 @@ def main():
     def campaign():
         with Session() as session, connect() as client:
             stand_in_line(session, client, candidates, value=node)
-            print(f"{node} leads")
             try:
+                print(f"{node} leads")
                 # Here the leader does its work, for as long as it holds the lease.
                 while session.holds(seconds=1):
                     pass
