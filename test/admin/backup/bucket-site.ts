@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { type ChangeFrame, ChangeWriter } from "../../../src/admin/backup/change-file.ts";
 import { Copier } from "../../../src/admin/backup/copier.ts";
 import { openCopyStore } from "../../../src/admin/backup/copies.ts";
@@ -39,7 +39,8 @@ export async function createBucketSite(
     join(root, "ca"),
   ];
   const changeFile = `${firstStem}.0000000000000002.changes`;
-  const [path, identity] = [join(directory, changeFile), await generateIdentity()];
+  // Tests limit the bytes that are uploaded. A post-quantum key would add 1.5 KB to each file.
+  const [path, identity] = [join(directory, changeFile), await generateX25519Identity()];
   await writeFile(identityFile, identity);
   await writeFile(
     credentialsFile,
