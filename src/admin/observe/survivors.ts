@@ -16,7 +16,7 @@ import { pollUntil } from "../poll.ts";
 import { system } from "../system.ts";
 import { WaitNotes } from "../waiting.ts";
 import { describeMember } from "./member-report.ts";
-import { type PeerView, queryOwnViews } from "./peer-members.ts";
+import { type PeerView, queryOwnViews, queryPeerView } from "./peer-members.ts";
 
 /** The end of a member's log. */
 export interface LogEnd {
@@ -120,10 +120,8 @@ async function probeMember({ id, peerUrls }: ClusterMember, own: PeerView, tls: 
 }
 
 /** Waits for vote requests from the "unreported" survivors. Those that send none in time stay "unreported". */
-async function awaitVoteRequests(
-  { members: surveyed, ...survey }: Survey,
-  { settings, waitMs, without }: SurveyOptions,
-): Promise<Survey> {
+async function awaitVoteRequests({ members: surveyed, ...survey }: Survey, options: SurveyOptions): Promise<Survey> {
+  const { settings, waitMs, without } = options;
   const tls = getPeerTls(settings);
   const isMissing = (member: Survivor) => member.has === "unreported" && !without.includes(member.name);
   const startedMs = system().monotonicMs();
@@ -135,8 +133,13 @@ async function awaitVoteRequests(
     notes.reason = `no vote request from ${names.join(", ")} yet`;
     await system().sleep(pollIntervalMs);
     const askedMs = system().monotonicMs();
-    const state = await queryPeerState(tls, survey.peerUrl);
-    const candidates = typeof state === "string" ? [] : (state.candidates ?? []);
+    const view = await queryPeerView(tls, survey.peerUrl).catch(() => undefined);
+    // After an interrupted recovery, the member may only now have removed the others, whose requests it then rejects.
+    if (view !== undefined && view.members.length !== members.length) {
+      notes.end();
+      return surveySurvivors(options);
+    }
+    const candidates = view?.state?.candidates ?? [];
     // Ignore earlier vote requests: the candidate's log may have grown since.
     const fresh = candidates.filter(({ agoMs }) => askedMs - agoMs > startedMs);
     members = members.map((member) => {
