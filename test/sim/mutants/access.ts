@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace">[] = [
+const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace" | "script">[] = [
   {
     name: "a login with the old password succeeds during a password change",
     file: "src/server/core/users/member-users.ts",
@@ -36,6 +36,8 @@ const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace">[] = [
     file: "src/server/core/state-machine/live-state.ts",
     find: "auth.passwordHash(user) !== this.auth.passwordHash(user)",
     replace: "false",
+    // The simulation finds it only with some seeds.
+    script: "src/server/core/state-machine/live-state.test.ts",
   },
   {
     name: "a watch ends although its password is the same",
@@ -53,8 +55,8 @@ const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace">[] = [
 ];
 
 export const accessMutants: readonly Mutant[] = mutants.map((mutant) => ({
+  script: "test/sim/access/access.test.ts",
   ...mutant,
   name: `access: ${mutant.name}`,
-  script: "test/sim/access/access.test.ts",
   seeds: 1,
 }));

@@ -41,12 +41,6 @@ const mutants: readonly Omit<Mutant, "simulation" | "seeds">[] = [
     replace: "!this.#output.isFull",
   },
   {
-    name: "progress stops after a failover",
-    file: `${watch}/watcher.ts`,
-    find: "(isExact ? 0 : 1)",
-    replace: "0",
-  },
-  {
     name: "a short election ends renewals",
     file: "src/proxy/core/calls/lease-renewals.ts",
     find: 'name !== "hasleader"',
@@ -94,6 +88,12 @@ const scenarios = "test/sim/forwarding/scenarios.test.ts";
 const sharing = "src/proxy/grpc/services/shared-watches.ts";
 
 const forwardingMutants: typeof mutants = [
+  {
+    name: "progress stops after a failover",
+    file: `${watch}/watcher.ts`,
+    find: "(isExact ? 0 : 1)",
+    replace: "0",
+  },
   {
     name: "a watch resumes one revision late",
     file: `${watch}/watcher.ts`,

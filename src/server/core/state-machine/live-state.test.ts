@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { EtcdError } from "../../../platform/base/index.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { clientError } from "../../../store/apply/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { fillRandomly, openLive } from "../testing/random-state.ts";
 
 test("after a replacement all users get the new state", async () => {
@@ -49,4 +50,24 @@ test("a read that needs the disk after its state was replaced must be retried", 
     return true;
   });
   await successor.backend.close();
+});
+
+test("a replacement ends the tokens of users whose password it changes or who are gone, and no others", async () => {
+  const open = async (passwords: Record<string, string>) => {
+    const opened = await openLive();
+    const { auth } = opened.live;
+    for (const [name, password] of Object.entries({ root: "secret", ...passwords }))
+      auth.addUser(etcdserverpb.AuthUserAddRequest.create({ name, hashedPassword: btoa(password) }));
+    auth.grantRole(etcdserverpb.AuthUserGrantRoleRequest.create({ user: "root", role: "root" }));
+    auth.enable();
+    return opened;
+  };
+  const { live } = await open({ same: "old", changed: "old", gone: "old" });
+  const users = ["same", "changed", "gone"];
+  for (const user of users) live.tokens.admit(user, `token of ${user}`);
+  live.replace((await open({ same: "old", changed: "new" })).loaded);
+  assert.deepEqual(
+    users.flatMap((user) => live.tokens.userOf(`token of ${user}`) ?? []),
+    ["same"],
+  );
 });
