@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-type Row = readonly [scenario: string, name: string, file: string, find: string, replace: string];
+type Row = readonly [scenario: string, name: string, file: string, find: string, replace: string, removed?: string];
 
 const rows: readonly Row[] = [
   [
@@ -31,6 +31,7 @@ const rows: readonly Row[] = [
     "actions/restart-member.ts",
     "const members = await access.waitUntilHealthy(timeoutMs);",
     "const members = await access.members();",
+    "await context.access.waitUntilHealthy(locking.timeoutMs);",
   ],
   [
     "recover",
@@ -107,7 +108,8 @@ const rows: readonly Row[] = [
   ],
 ];
 
-export const commandMutants: readonly Mutant[] = rows.map(([scenario, name, file, find, replace]) => ({
+export const commandMutants: readonly Mutant[] = rows.map(([scenario, name, file, find, replace, removed]) => ({
   ...{ name: `admin: ${name}`, file: `src/admin/cluster/${file}`, find, replace },
+  ...(removed && { also: [{ file: `src/admin/cluster/${file}`, find: removed, replace: "" }] }),
   ...{ simulation: "admin", scenario, seeds: 200 },
 }));

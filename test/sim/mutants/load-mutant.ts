@@ -6,12 +6,11 @@ import { listMutations, mutate } from "./mutant.ts";
 
 const mutant = allMutants.find(({ name }) => name === process.env.MUTANT);
 if (mutant === undefined) throw new Error(`Unknown mutant "${process.env.MUTANT}"`);
-const mutated = new Map(
-  listMutations(mutant).map((piece) => {
-    const url = new URL(`../../../${piece.file}`, import.meta.url);
-    return [url.href, mutate(piece, readFileSync(url, "utf8"))];
-  }),
-);
+const mutated = new Map<string, string>();
+for (const piece of listMutations(mutant)) {
+  const url = new URL(`../../../${piece.file}`, import.meta.url);
+  mutated.set(url.href, mutate(piece, mutated.get(url.href) ?? readFileSync(url, "utf8")));
+}
 
 registerHooks({
   load(url, context, nextLoad) {
