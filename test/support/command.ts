@@ -54,6 +54,10 @@ export class Conversation {
     return this.#stdout;
   }
 
+  get stderr(): string {
+    return this.#stderr;
+  }
+
   say(text: string | Buffer): void {
     this.#child.stdin?.write(text);
   }

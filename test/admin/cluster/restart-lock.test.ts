@@ -1,6 +1,7 @@
 // Simultaneous `etcdctl cluster restart` commands never have two members down.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { requireUpstream } from "../../support/upstream.ts";
@@ -48,5 +49,25 @@ test("two rolling restarts take turns during a NOSPACE alarm", async (t) => {
     assert.match((await operator.run("put", "a", "x".repeat(110_000))).stderr, /space exceeded/);
     await restartSimultaneously(t, cluster, operator);
     assert.match((await operator.run("lease", "grant", "5")).stderr, /space exceeded/);
+  });
+});
+
+test("no member is restarted if another has failed while the command waited for the lock", async (t) => {
+  const members = Array.from({ length: 3 }, () => ({ kind: "appliance" }) as const);
+  await Cluster.with({ members }, async (cluster) => {
+    const leader = await cluster.leader();
+    const { LeaseGrant, LeaseRevoke } = services["etcdserverpb.Lease"];
+    const id = BigInt(`0x${Buffer.from("restart").toString("hex")}`);
+    await leader.client.request(LeaseGrant, LeaseGrant.request.create({ id, ttl: 600n }));
+    const restarts: string[] = [];
+    const command = await restartCommand(t, async (name) => void restarts.push(name));
+    const operator = new Operator(t, { ETCDCTL_ENDPOINTS: leader.endpoint });
+    const restarting = operator.begin("cluster", "restart", "--yes", "--wait=10s", "--restart-command", command);
+    await eventually("the command waits", async () => restarting.stderr.includes("waiting for the restart lock"));
+    await cluster.members.find((member) => member !== leader)!.kill();
+    await leader.client.request(LeaseRevoke, LeaseRevoke.request.create({ id }));
+    const { exit, stderr } = await restarting.end(60_000);
+    assert.deepEqual([exit, restarts], [1, []], stderr);
+    assert.match(stderr, /healthy/);
   });
 });
