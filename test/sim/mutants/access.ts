@@ -36,7 +36,7 @@ const mutants: readonly Pick<Mutant, "name" | "file" | "find" | "replace" | "scr
     file: "src/server/core/state-machine/live-state.ts",
     find: "auth.passwordHash(user) !== this.auth.passwordHash(user)",
     replace: "false",
-    // The simulation finds it only with some seeds.
+    // The simulation's seeds miss it.
     script: "src/server/core/state-machine/live-state.test.ts",
   },
   {
