@@ -4,16 +4,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { allMutants } from "./all.ts";
-import { listMutations, mutate } from "./mutant.ts";
+import { mutate, mutateFiles } from "./mutant.ts";
 
 for (const mutant of allMutants) {
   test(`this mutant can be applied: ${mutant.name}`, () => {
-    const pieces = listMutations(mutant);
-    assert.equal(new Set(pieces.map(({ file }) => file)).size, pieces.length, "one replacement per file");
-    for (const piece of pieces) {
-      const source = readFileSync(new URL(`../../../${piece.file}`, import.meta.url), "utf8");
-      assert.notEqual(mutate(piece, source), source);
-    }
+    for (const [url, source] of mutateFiles(mutant)) assert.notEqual(source, readFileSync(new URL(url), "utf8"));
   });
 }
 
@@ -21,4 +16,14 @@ test("a mutant whose source text no longer exists is an error", () => {
   const piece = { file: "f.ts", find: "old", replace: "new" };
   assert.throws(() => mutate(piece, "other"), /0 times; expected once/);
   assert.throws(() => mutate(piece, "old old"), /2 times; expected once/);
+});
+
+test("a second mutation of a file applies to the result of the first", () => {
+  const file = "package.json";
+  const also = [{ file, find: '"first":', replace: '"second":' }];
+  const sources = mutateFiles({ name: "two changes", seeds: 1, file, find: '"scripts":', replace: '"first":', also });
+  assert.deepEqual(
+    [...sources.values()].map((source) => "second" in JSON.parse(source)),
+    [true],
+  );
 });

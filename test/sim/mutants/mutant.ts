@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+
 /** A fragment of the source, and a plausible bug that replaces it. */
 export interface Mutation {
   /** Relative to the repository. */
@@ -23,8 +25,14 @@ export interface Mutant extends Mutation {
   readonly seeds: number;
 }
 
-export function listMutations(mutant: Mutant): readonly Mutation[] {
-  return [mutant, ...(mutant.also ?? [])];
+/** Returns the mutated source of each file by its URL. Several mutations of one file apply in order. */
+export function mutateFiles(mutant: Mutant): ReadonlyMap<string, string> {
+  const sources = new Map<string, string>();
+  for (const mutation of [mutant, ...(mutant.also ?? [])]) {
+    const url = new URL(`../../../${mutation.file}`, import.meta.url);
+    sources.set(url.href, mutate(mutation, sources.get(url.href) ?? readFileSync(url, "utf8")));
+  }
+  return sources;
 }
 
 /** @throws {Error} If the text does not occur exactly once: then the mutant must be rewritten. */
