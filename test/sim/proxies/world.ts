@@ -1,3 +1,5 @@
+import { Server } from "node:http";
+import { mock } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { type LogFields, type Logger, MemoryBudget } from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
@@ -58,10 +60,15 @@ export class World {
     // A proxy counts the buffers behind its queued responses. With Node's pool, these would depend on earlier runs.
     const { poolSize } = Buffer;
     Buffer.poolSize = 0;
+    // Each HTTP/1.1 server emits "listening" and starts a real timer, which would keep the whole run in memory.
+    const { mock: emitted } = mock.method(Server.prototype, "emit");
     process.on("unhandledRejection", this.fail);
     story().then(() => (isDone = true), this.fail);
     await this.loop.runUntil(() => isDone || this.error !== undefined).catch(this.fail);
     Buffer.poolSize = poolSize;
+    for (const call of emitted.calls) (call.this as Server).close();
+    emitted.resetCalls();
+    emitted.restore();
     process.off("unhandledRejection", this.fail);
   }
 
