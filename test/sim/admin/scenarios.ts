@@ -1,5 +1,7 @@
 // One story for each command, with its variations. `Story` has the checks that hold for all of them.
 import { appendFileSync, existsSync, rmSync } from "node:fs";
+import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
+import { identify } from "../disaster/ledger.ts";
 import { chance, pick, pickSome } from "../world/dice.ts";
 import { awaitHealthy, clientUrlOf, issueCertificate, makeLeader } from "./cluster.ts";
 import type { Outcome } from "./command.ts";
@@ -264,6 +266,27 @@ const restart: Scenario = async (story) => {
   }
 };
 
+/** The first member fails after its restart, while another command holds the lock that the second step waits for. */
+const failBeforeLock: Scenario = async (story) => {
+  const { site, operator } = story;
+  const hosts = await story.begin({ size: 3, isSecure: false });
+  const [own] = hosts;
+  await makeLeader(site, own, hosts);
+  const stopped: Host[] = [];
+  const printed = (line: string): void => {
+    if (!line.startsWith("[2/")) return;
+    const claim = etcdserverpb.LeaseGrantRequest.create({ id: 0x72657374617274n, ttl: 20n });
+    own.member!.leases.grant(claim, identify(own.member!)).catch(site.fail);
+    site.loop.after(3_000, () => stopped[0]!.crash());
+  };
+  operator.observers = [{ printed, stops: (host) => stopped.push(host) }];
+  const args = ["cluster", "restart", ...restartFlags, ...wait, "--endpoints", clientUrlOf(own), ...story.login];
+  const { exit, lines } = await operator.run(own, args);
+  const isRefused = stopped.length === 1 && exit === 1 && /healthy/.test(lines.at(-1)!);
+  site.check(isRefused, "no member restarts while another is down", site.mask(lines.join("\n")));
+  stopped[0]!.start();
+};
+
 const recoverArgs = (story: Story, host: Host): string[] => {
   return ["cluster", "recover", "--out", host.at("out"), ...chooseRestart(story), ...wait];
 };
@@ -403,4 +426,5 @@ export const pinnedScenarios: Readonly<Record<string, Scenario>> = {
   "resume-replace": (story) => replace(story, true),
   "roll-back-move": (story) => move(story, true),
   "unmet-plans": unmetPlans,
+  "fail-before-lock": failBeforeLock,
 };

@@ -7,7 +7,7 @@ import type { Site } from "./site.ts";
 
 const anything = "any value";
 
-function identify({ users }: Member) {
+export function identify({ users }: Member) {
   return users.isAuthEnabled ? users.identify({ token: undefined, commonName: () => "root" }) : undefined;
 }
 

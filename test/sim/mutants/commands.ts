@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-type Row = readonly [scenario: string, name: string, file: string, find: string, replace: string, removed?: string];
+type Row = readonly [scenario: string, name: string, file: string, find: string, replace: string];
 
 const rows: readonly Row[] = [
   [
@@ -26,12 +26,11 @@ const rows: readonly Row[] = [
   ],
   ["replace", "the removed member is not noted", "replace.ts", "text: dead?.id.toString(16)", "text: undefined"],
   [
-    "restart",
+    "fail-before-lock",
     "a member restarts without a new health check",
     "actions/restart-member.ts",
     "const members = await access.waitUntilHealthy(timeoutMs);",
     "const members = await access.members();",
-    "await context.access.waitUntilHealthy(locking.timeoutMs);",
   ],
   [
     "recover",
@@ -108,8 +107,7 @@ const rows: readonly Row[] = [
   ],
 ];
 
-export const commandMutants: readonly Mutant[] = rows.map(([scenario, name, file, find, replace, removed]) => ({
+export const commandMutants: readonly Mutant[] = rows.map(([scenario, name, file, find, replace]) => ({
   ...{ name: `admin: ${name}`, file: `src/admin/cluster/${file}`, find, replace },
-  ...(removed && { also: [{ file: `src/admin/cluster/${file}`, find: removed, replace: "" }] }),
   ...{ simulation: "admin", scenario, seeds: 200 },
 }));
