@@ -109,6 +109,22 @@ for (const route of ["reverse", "grpc"] as const) {
     ));
 }
 
+for (const recovers of [true, false]) {
+  const title = recovers ? "stays at a member whose recovery is reported" : "leaves a member whose failure goes on";
+  test(`a stream ${title} behind large events`, async () => {
+    const clients = [..."ABCD"].map((name) => client(name, [create(100, "large")]));
+    clients.push(client("E", [create(100, "a")]));
+    const writes = [write(1_500, "large", 900_000), write(8_000, "a")];
+    const { charges } = await runServed("reverse", { clients, writes, durationMs: 9_000 }, ({ world, cluster }) =>
+      world.loop.after(400, () => {
+        const member = Object.assign(cluster.findBusiest(), { hasNoLeader: true });
+        world.loop.after(800, () => (member.hasNoLeader = !recovers));
+      }),
+    );
+    assert.equal(charges.creations.length, recovers ? 5 : 10);
+  });
+}
+
 for (const change of [create(1_000, "b"), { atMs: 1_000, kind: "cancel", nth: 1 } as const]) {
   const sharing = (fields = {}) => [
     client("A", [create(100, "a"), create(100, "quiet")], fields),

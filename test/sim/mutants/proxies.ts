@@ -261,6 +261,13 @@ const forwardingMutants: typeof mutants = [
     replace: "true",
     script: scenarios,
   },
+  {
+    name: "streams leave a member whose recovery is reported behind large events",
+    file: "src/proxy/core/members/member-link.ts",
+    find: "this.receivedBytes - receivedBytes >= memberLimits.backlogBytes",
+    replace: "false",
+    script: scenarios,
+  },
 ];
 
 export const proxyMutants: readonly Mutant[] = [

@@ -210,11 +210,13 @@ export class MemberLink implements MemberConnection {
 
   /** Members that are slow together recover at different moments, so one response from another proves little. */
   async #confirmLeaving(limit: CallLimit): Promise<boolean> {
-    const { member } = this;
+    const { member, receivedBytes } = this;
     const { silent, stalled } = memberLimits.worseMs;
     await limit.pause(silent);
     if (this.isSilent) return true;
     if (member.worseMs > 0) await limit.pause(Math.ceil(stalled - member.worseMs) + 1);
+    // The report of its recovery may be queued behind large responses. The next check decides then.
+    if (this.receivedBytes - receivedBytes >= memberLimits.backlogBytes) return false;
     return member.health !== "fit" && member.worseMs >= stalled;
   }
 
