@@ -29,7 +29,7 @@ export const memberLimits = {
    * first two apply after a failed probe. Members measure their disks over several seconds, each at its own times.
    */
   worseMs: { silent: 150, stalled: 1_500, unhealthy: 3_000, slowDisk: 10_000 },
-  /** A connection that receives this much in that time carries large responses, which delay the member's reports. */
+  /** If this much arrives while streams wait to leave a member, large responses may be delaying its reports. */
   backlogBytes: 64 * kib,
   /** An election is usually over within this time. */
   electionMs: 3_000,

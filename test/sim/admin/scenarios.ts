@@ -275,6 +275,7 @@ const failBeforeLock: Scenario = async (story) => {
   const stopped: Host[] = [];
   const printed = (line: string): void => {
     if (!line.startsWith("[2/")) return;
+    // The lock is the lease whose ID is "restart" in ASCII.
     const claim = etcdserverpb.LeaseGrantRequest.create({ id: 0x72657374617274n, ttl: 20n });
     own.member!.leases.grant(claim, identify(own.member!)).catch(site.fail);
     site.loop.after(3_000, () => stopped[0]!.crash());
