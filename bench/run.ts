@@ -23,7 +23,13 @@ async function measure(row: Row): Promise<Outcome> {
   const rounds = options.rounds ?? row.rounds ?? roundsDefault;
   // Interleaved, so that changes in the machine's speed affect both.
   for (let round = 0; round < rounds; round++) {
-    for (const kind of kinds) runs[kind].push(await row.run(kind, round));
+    for (const kind of kinds) {
+      try {
+        runs[kind].push(await row.run(kind, round));
+      } catch (cause) {
+        throw new Error(`The ${kind} server did not complete round ${round + 1}`, { cause });
+      }
+    }
   }
   const upstream = isAlone ? undefined : medianOfRuns(runs.upstream);
   return { row, rounds, upstream, appliance: medianOfRuns(runs.appliance) };
