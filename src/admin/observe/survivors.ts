@@ -134,7 +134,7 @@ async function awaitVoteRequests({ members: surveyed, ...survey }: Survey, optio
     await system().sleep(pollIntervalMs);
     const askedMs = system().monotonicMs();
     const view = await queryPeerView(tls, survey.peerUrl).catch(() => undefined);
-    // After an interrupted recovery, the member may only now have removed the others, whose requests it then rejects.
+    // The restart of an interrupted recovery may only now have removed the others, whose requests are then rejected.
     if (view !== undefined && view.members.length !== members.length) {
       notes.end();
       return surveySurvivors(options);

@@ -10,6 +10,7 @@ import { Cluster, stableElections } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
+import { getText } from "../../support/get-text.ts";
 import { requireUpstream, requireUpstreamMinor, upstreamMinor } from "../../support/upstream.ts";
 
 const { PutRequest, RangeRequest, MemberAddRequest, MemberListRequest, MemberUpdateRequest } = etcdserverpb;
@@ -168,6 +169,8 @@ test("the last member of a lost cluster continues alone, and others may join it"
     await last!.stop();
 
     last!.start(["--force-new-cluster", ...stableElections]);
+    const first = await eventually("a member list", () => getText(`${last!.peerUrl}/members`), { everyMs: 1 });
+    assert.equal(JSON.parse(first.body).length, 1, first.body);
     await last!.ready();
     assert.deepEqual(await namesOf(last!), [last!.name]);
     for (let n = 0; n < 20; n += 1) assert.equal(await get(last!, `key${n}`), `value${n}`);

@@ -12,7 +12,7 @@ function serve() {
     reportPosition: () => assert.fail("not requested"),
     reportData: () => assert.fail("not asked for"),
     member: () => member as Member,
-    cluster: { isRemoved: (id: bigint) => id === 3n, members: () => [learner] } as unknown as Cluster,
+    cluster: { isRemoved: (id: bigint) => id === 3n, committedMembers: () => [learner] } as unknown as Cluster,
   });
   /** The member is created after the services that its peers use. */
   const begin = (made: unknown) => {

@@ -19,7 +19,7 @@ export function peerServices(deps: PeerServicesDeps): PeerServices {
   const { member, cluster, reportData, reportPosition } = deps;
   return {
     isRemoved: (id) => cluster.isRemoved(id),
-    membersJson: () => encodeMembers(cluster.members()),
+    membersJson: () => encodeMembers(cluster.committedMembers()),
     clusterVersion: () => member().status.clusterVersion,
     serverVersion: () => member().status.apparentVersion,
     downgradeEnabled: () => member().downgrades.isAhead(),

@@ -106,6 +106,7 @@ for (const isJoining of [false, true]) {
     cluster.expectReplay(isJoining ? [] : entries.slice(0, -1));
     for (const entry of entries) {
       assert.deepEqual(cluster.latestMembers(), [other, own]);
+      assert.deepEqual(cluster.committedMembers(), isJoining ? cluster.members() : [other, own]);
       cluster.applyConfChange(entry, { isNew: true, learners: [], apply: () => ({}) as ConfState });
     }
     assert.deepEqual(cluster.latestMembers(), [own]);

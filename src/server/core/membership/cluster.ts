@@ -91,12 +91,17 @@ export class Cluster {
   }
 
   /**
-   * The members to connect to. Unlike `members`, it skips the former members and URLs that the log revives after a
-   * repair, or before it reaches a joining member's own addition. It is a forecast, so no quorum may depend on it.
+   * The members once the log of this start is applied. Unlike `members`, it never has a state in between, such as half
+   * of a recovery's removals. It is a forecast, so raft's quorum must not depend on it.
    */
+  committedMembers(): readonly ClusterMember[] {
+    return this.#logged?.members ?? this.members();
+  }
+
+  /** The members to connect to: the committed ones, or the expected ones until the log has added a joining member. */
   latestMembers(): readonly ClusterMember[] {
     const { expected, identity } = this.#deps;
-    const members = this.#logged?.members ?? this.members();
+    const members = this.committedMembers();
     const hasOwn = (list: readonly ClusterMember[]): boolean => list.some(({ id }) => id === identity.memberId);
     return hasOwn(members) || !hasOwn(expected) || this.isRemoved(identity.memberId) ? members : expected;
   }
