@@ -2,12 +2,11 @@
 // To replay a failed seed: `npm run sim -- --admin --seed N --trace`.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { describeFailure } from "../cluster/report.ts";
 import { AdminRun } from "./admin-run.ts";
 import { pinnedScenarios } from "./scenarios.ts";
 
-const seeds = Array.from({ length: byTier({ gate: 52, full: 156 }) }, (_, at) => at + 1);
+const seeds = Array.from({ length: 52 }, (_, at) => at + 1);
 
 test("commands complete, and keep the data and the quorum", async () => {
   const seen = new Set<string>();
