@@ -91,8 +91,8 @@ export class Cluster {
   }
 
   /**
-   * The members once the log of this start is applied. Unlike `members`, it never has a state in between, such as half
-   * of a recovery's removals. It is a forecast, so raft's quorum must not depend on it.
+   * The members once the committed part of the local log is applied. During the replay at a start, `members` may have
+   * only half of a recovery's removals. This is a forecast, so raft's quorum must not depend on it.
    */
   committedMembers(): readonly ClusterMember[] {
     return this.#logged?.members ?? this.members();
