@@ -12,7 +12,7 @@ import type { RequestIds } from "./request-id.ts";
 
 const { InternalRaftRequest, Request, RequestHeader } = etcdserverpb;
 const { ConfChange } = raftpb;
-type Fields = Partial<Omit<etcdserverpb.InternalRaftRequest, "header">>;
+type Fields = Partial<etcdserverpb.InternalRaftRequest>;
 
 interface ProposerDeps {
   readonly raft: RaftNode;
@@ -74,8 +74,8 @@ export class Proposer {
     if (!this.#deps.isKnownToAll(fields)) return Promise.reject(etcdError("NotCapable"));
     const id = ids.next();
     const header = RequestHeader.create({ id, username: identity.user, authRevision: identity.revision });
-    // After a leading spread, V8 can build a new hidden class for each request, which makes every read of it slow.
-    const request = InternalRaftRequest.create({ header, ...fields });
+    // With `{ ...fields, header }`, V8 can build a new hidden class for each request, which makes its reads slow.
+    const request = Object.assign(InternalRaftRequest.create(fields), { header });
     let data: Buffer;
     try {
       data = encodeEntry(request);
