@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { eventually } from "../support/cluster/eventually.ts";
 import { type Host, hangTimeout } from "../support/hosts/host.ts";
 import { startSsh } from "../support/hosts/ssh.ts";
+import { awaitCurrentCertificates } from "./certificates.ts";
 import { addresses, Site } from "./site.ts";
 
 test("a cluster grows, changes a setting, and gets a proxy and a replacement, all from one machine", async (t) => {
@@ -45,6 +46,7 @@ test("a cluster grows, changes a setting, and gets a proxy and a replacement, al
     site.members.map((host) => /^ETCD_MAX_TXN_OPS=(.*)/m.exec(readFileSync(host.at("etcd.conf"), "utf8"))?.[1]);
 
   await t.test("a setting is checked before any member gets it", async () => {
+    await awaitCurrentCertificates(site);
     await m1.refuses(set("ETCD_QUOTA_BACKEND_BYTES=8GB"), /quota-backend-bytes/);
     await m1.refuses(set("ETCD_NO_SUCH_SETTING=1"), /sets no setting/);
     await m1.ctl(...set("ETCD_MAX_TXN_OPS=77"));
@@ -69,16 +71,12 @@ test("a cluster grows, changes a setting, and gets a proxy and a replacement, al
     await m1.ctl("cluster", "add-proxy", ...place, ...flags);
     assert.match(readFileSync(p2.at("etcd.conf"), "utf8"), /^ETCD_LOG_LEVEL=debug$/m);
     assert.deepEqual(findKeys(), []);
-    // The proxy's confirmation changes a file of the member, which the next test compares.
-    const isConfirmed = (text: string) => /"machineId": "p2\/\w+",\s+"confirmedStep"/.test(text);
-    await eventually(
-      "the proxy confirms its certificate",
-      async () => Object.values(m1.readFiles()).some(isConfirmed) || undefined,
-    );
+    site.proxy = p2;
   });
 
   await t.test("a replacement gets the cluster's settings, and a live member is not replaced", async () => {
     const replace = (address: string) => ["cluster", "replace", `m3=${address}`, ...m1.portFlags, ...flags];
+    await awaitCurrentCertificates(site);
     await m1.refuses(replace(addresses[3]!), /m3 .* is alive/);
     await m3.destroy();
     site.members[2] = await site.addHost("m3", m3.address, m1.ports);

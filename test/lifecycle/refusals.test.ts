@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { parseConf } from "../../src/admin/settings/edit-conf.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { type Host, hangTimeout } from "../support/hosts/host.ts";
+import { awaitCurrentCertificates } from "./certificates.ts";
 import { addresses, Site } from "./site.ts";
 
 /** No interface has this address (RFC 5737), so no listener can bind it. */
@@ -18,11 +19,7 @@ test("a command that refuses has changed no file", async (t) => {
   const init = ["init", "--tls", "--name", "n1", ...place(other), "--cluster"];
   const out = ["--out", m1.directory, "--yes"];
   const unstartable = "ETCD_LIMITS_FILE=/missing";
-  await eventually(
-    "all machines have confirmed their certificates",
-    async () => (await m1.ctl("certs", "show")).match(/renews itself/g)?.length === 4,
-    hangTimeout,
-  );
+  await awaitCurrentCertificates(site);
   await m1.ctl("certs", "issue", "client", "alice");
 
   await t.test("init", async () => {

@@ -69,7 +69,10 @@ export class Host {
     return Object.fromEntries(paths.map((path) => [path, read(path)]));
   }
 
-  /** Asserts that the command fails with this message, and has changed no file. */
+  /**
+   * Asserts that the command fails with this message, and has changed no file. A running member records each new
+   * machine's confirmation in its copy of the CA, so call `awaitCurrentCertificates` first.
+   */
   async refuses(args: readonly string[], message: RegExp): Promise<void> {
     const before = this.readFiles();
     const { exit, stdout, stderr } = await this.tryCtl(args);
