@@ -42,8 +42,11 @@ async function testArm64(outDir: string): Promise<boolean> {
 const packageInputs =
   /^test\/appliance\/|^[^/]*\.md$|^docs\/how-to\/(ansible|repository|rebuild|root-password|standby|encrypt-disks)\.md$/;
 
-/** The other tests with the versions between Debian's and the newest run nightly, in `npm run mixed-versions`. */
-const migrationTest = "test/server/cluster/rolling.full.test.ts";
+/**
+ * The tests for the versions between Debian's and the newest: the migration, and the comparison of a command that only
+ * 3.5 has. Their other tests run nightly, in `npm run mixed-versions`.
+ */
+const middleVersionTests = ["test/server/cluster/rolling.full.test.ts", "test/bin/etcdutl/check-v2store.test.ts"];
 
 /** The Debian root of each suite, as scripts/test-appliance names it. */
 const roots = { extended: "extended-root.tar", ansible: "ansible-root.tar", release: "release-root.tar" };
@@ -62,7 +65,7 @@ export function listFullSteps({ scratch, checks }: StepDeps): NamedSteps {
     );
   const upstreamSteps = newerVersions.map((version) => {
     const name = `upstream-${version.replace(/\.\d+$/, "")}`;
-    const listFiles = () => (version === newerVersions.at(-1) ? findUpstreamFiles(root, version) : [migrationTest]);
+    const listFiles = () => (version === newerVersions.at(-1) ? findUpstreamFiles(root, version) : middleVersionTests);
     const step = (findings: Findings) =>
       checks.runFiles(listFiles(), { name, env: prepareUpstream(version), findings });
     return [name, step];
